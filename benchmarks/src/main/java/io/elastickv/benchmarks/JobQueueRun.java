@@ -37,9 +37,9 @@ record JobQueueRun(Turns turns, BenchmarkCluster cluster, int valueBytes) {
     private static final int FIRST_WRITTEN_LIST = 3;
 
     /**
-     * Compares the function on keys of one slot with plain puts to that slot, and returns the number of failures. The
-     * puts overwrite 1,000 keys in turn. The function is measured twice: once overwriting 1,000 jobs in turn, and once
-     * adding a new job with every call.
+     * Compares the function that adds a job with plain puts, and returns the number of failures. All keys are in one
+     * slot. The puts cycle through 1,000 keys. The function is measured twice: in one measurement it overwrites 1,000
+     * jobs in turn, and in the other each call adds a new job.
      */
     long withinSlot() throws InterruptedException {
         System.out.println("A function over 7 keys of one slot, " + CALLERS + " callers");
@@ -65,8 +65,9 @@ record JobQueueRun(Turns turns, BenchmarkCluster cluster, int valueBytes) {
     }
 
     /**
-     * Compares the function on keys of seven slots with the same work through {@code transact}, and returns the number
-     * of failed function calls. The baseline may collapse under this load, so its failures are only printed.
+     * Benchmarks a function that accesses keys in seven slots, and returns the number of failed function calls. The
+     * baseline does the same work through {@code transact}. The baseline may collapse under this load, so its failures
+     * are printed but not included in the result.
      *
      * @param other the cluster of another build that runs the baseline, or null to run the baseline on this build
      */

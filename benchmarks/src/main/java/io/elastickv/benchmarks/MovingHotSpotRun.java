@@ -128,8 +128,9 @@ record MovingHotSpotRun(ElasticSetup setup, Duration dwell, int baselineWindows,
     }
 
     /**
-     * Formats each window's throughput with automation on as a multiple of the same window's throughput with automation
-     * off. If a window did not run with automation off, the mean of {@code off} is used instead.
+     * Formats one throughput ratio, {@code on[i] / off[i]}, for each window (a range of busy slots). {@code on} was
+     * measured with automation on, and {@code off} with automation off. If {@code off} has no value for a window, the
+     * divisor is the mean of {@code off}.
      */
     static String ratios(double[] on, double[] off) {
         return IntStream.range(0, on.length)

@@ -12,9 +12,9 @@ import java.util.concurrent.locks.LockSupport;
 /**
  * Measures how the speed of the machine's processors changes during a benchmark. Thread-safe.
  *
- * <p>Every 100 ms, a daemon thread runs a fixed piece of work that takes about 0.5 ms. The work is timed in thread CPU
- * time, so waiting for a processor does not count. The benchmarks print the speed beside their throughput ratios, but
- * never correct the ratios with it.
+ * <p>To measure the processors' speed, a daemon thread runs the same task every 100 ms. The task takes about 0.5 ms. It
+ * is timed in thread CPU time, so waiting for a processor does not count. The benchmarks print the measured speed
+ * beside their throughput ratios for information only, and never adjust the ratios for it.
  */
 final class SpeedProbe {
 
@@ -41,8 +41,9 @@ final class SpeedProbe {
     }
 
     /**
-     * Returns the mean speed between two values of {@link System#nanoTime}, or NaN if the interval has no samples. The
-     * unit is runs of the work per CPU second, so only the ratio of two speeds is meaningful.
+     * Returns the mean processor speed between two {@link System#nanoTime} values, or NaN if the interval has no
+     * samples. The speed is how often a fixed piece of work runs per CPU second, so only the ratio of two speeds is
+     * meaningful.
      */
     static double meanSpeed(long fromNanos, long toNanos) {
         return meanSpeed(SAMPLES, fromNanos, toNanos);

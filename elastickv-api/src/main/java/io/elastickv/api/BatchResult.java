@@ -37,8 +37,8 @@ public record BatchResult(boolean applied, List<WriteResult> results) {
     }
 
     /**
-     * Returns whether the batch was not applied and a lock, permit or leadership that the batch requires is no longer
-     * held. A batch states that requirement with a {@link Fence}.
+     * Returns whether the batch was not applied and has lost a {@link Fence}. A fence requires that a lock, permit or
+     * leadership is still held. The fence is lost when that is no longer true.
      *
      * <p>If this method returns true, repeating the batch cannot succeed. Other requirements of the batch may have
      * failed too. {@link #equals} ignores the result of this method.

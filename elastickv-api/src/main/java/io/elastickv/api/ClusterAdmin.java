@@ -164,8 +164,9 @@ public interface ClusterAdmin {
      * as soon as the node contacts any node that knows about the recovery. The rejected node must then be restarted
      * with an empty directory.
      *
-     * <p>The protection against old data directories has one gap. If two lost nodes start with their old directories
-     * and can reach only each other, no node rejects them. The two nodes could then serve outdated data.
+     * <p>After a forced recovery, the cluster cannot always reject a node that was declared lost. Suppose that two such
+     * nodes start with their old data directories and can reach only each other. Neither node learns of the recovery,
+     * so the two could serve outdated data.
      *
      * <p>If the timeout expires after the recovery has started, the recovery continues. Call this method again to keep
      * waiting.

@@ -29,8 +29,9 @@ public final class Codecs {
         <T> Codec<T> codec(Class<T> type);
 
         /**
-         * Creates the JSON codec behind {@link #jsonKey}. This codec may produce different bytes than {@link #codec},
-         * because it does not have to find keys that were stored before {@code jsonKey} existed.
+         * Creates the JSON codec that {@link #jsonKey} returns. The codec from {@link #codec} must still find keys that
+         * were stored before {@code jsonKey} existed. The key codec has no such requirement, so it may produce
+         * different bytes.
          *
          * @param <T> the type of the keys
          * @param type the class of the keys

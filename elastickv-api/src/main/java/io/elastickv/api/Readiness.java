@@ -29,8 +29,8 @@ public record Readiness(String node, List<String> missing, List<String> needed) 
      * @param missing descriptions of the replicas or data that the node should have but does not have yet; empty if the
      *     node is ready
      * @param needed descriptions of the shards that depend on the node. A shard is listed if it could not continue
-     *     after the node has stopped or has restarted with an empty data directory. The list is empty if the node may
-     *     stop.
+     *     while the node is stopped. A shard is also listed if it could not continue after the node restarts with an
+     *     empty data directory. The list is empty if the node may stop.
      */
     public Readiness {
         missing = List.copyOf(missing);
@@ -41,9 +41,9 @@ public record Readiness(String node, List<String> missing, List<String> needed) 
      * Returns whether the node has all the data of the shards that are assigned to the node. If the result is true,
      * those shards would lose no data even if all their other replicas were lost.
      *
-     * <p>This method is suitable for a readiness probe, because a node does not become unready just because another
-     * node has failed. A node that checks itself asks each shard's leader whether the node has caught up. While a shard
-     * has no leader, the node keeps using the last answer for that shard.
+     * <p>This method is suitable for a readiness probe, because the failure of another node does not make this node
+     * unready. To check its own readiness, a node asks each shard's leader, "Have I caught up?" While a shard has no
+     * leader, the node reuses the last answer that it received for that shard.
      *
      * <p>A node that checks its own readiness also reports "not ready" if all its requests would fail. There are two
      * such cases:

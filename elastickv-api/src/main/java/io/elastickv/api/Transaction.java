@@ -91,8 +91,9 @@ public interface Transaction {
     /**
      * Reads the value of a key together with the version and the expiry time.
      *
-     * <p>A value that is not committed yet has the version 0, and its expiry time is an estimate. Such a value was
-     * written either by this transaction or by an earlier transaction that shares its commit.
+     * <p>This method can return an uncommitted value. The writer of that value is either this transaction or an earlier
+     * transaction that will be committed together with this transaction. An uncommitted value has the version 0, and
+     * its expiry time is an estimate.
      *
      * @param key the key to read
      * @return the value, or an empty optional if the key does not exist
@@ -105,8 +106,8 @@ public interface Transaction {
     /**
      * Reads the version, value length and expiry of a key, without needing to transfer the value.
      *
-     * <p>A value that is not committed yet has the version 0, and its expiry time is an estimate. Such a value was
-     * written either by this transaction or by an earlier transaction that shares its commit.
+     * <p>A transaction can see uncommitted values: its own writes, and the writes of earlier transactions that will be
+     * committed together with it. An uncommitted value has the version 0, and its expiry time is an estimate.
      *
      * @param key the key to read
      * @return the metadata, or an empty optional if the key does not exist

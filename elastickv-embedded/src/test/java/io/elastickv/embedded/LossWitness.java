@@ -35,8 +35,9 @@ record LossWitness(long version, WatchCursor cursor) {
     }
 
     /**
-     * Checks that the application is notified of the lost write. The method first writes until the new log is longer
-     * than the lost log was, so that the saved cursor points to an existing index again.
+     * Checks that a watch tells the application about the lost write. The watch resumes from a cursor that was saved
+     * after that write. The method first writes until the new log is longer than the lost log was, so that the cursor
+     * points to an existing log index again.
      */
     void assertIsToldBy(ElastickvNode node) {
         assertThat(map(node).get(KEY)).as("the write was lost").isEmpty();

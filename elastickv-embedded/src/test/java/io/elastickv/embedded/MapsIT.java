@@ -163,9 +163,9 @@ final class MapsIT extends ServicesFixture {
             map.put("k" + i, i);
             await().atMost(PATIENCE).until(() -> map.size() <= 4);
             if (i == 9) {
-                // The test needs k9 to count as older than k10. Both keys can get the same age if k9 is written while
-                // the node counts the map's entries. An extra eviction between the two writes ensures that the ages
-                // differ.
+                // The map evicts its oldest entries first, so k9 must count as older than k10. If k9 is written while
+                // the node counts the map's entries, both keys can get the same age. Force an extra eviction between
+                // the two writes, so that the ages differ.
                 map.put("separator", -1L);
                 await().atMost(PATIENCE).until(() -> map.size() <= 4);
                 map.remove("separator");

@@ -265,9 +265,9 @@ final class MembershipIT {
                         .until(() -> other.nodes().get(2).state() == NodeInfo.State.DOWN);
             }
             cluster.awaitLeaderAmong(0, Set.of(0, 1));
-            // The expected message appears only if a leader answers within the one-second timeout, so retry. The
-            // retries cannot hide a wrong removal of the replica: after a removal, every call would fail with a
-            // different exception.
+            // The expected error message appears only if a leader answers within the one-second timeout, so retry. If
+            // one attempt wrongly removed the replica, the test would still fail, because every later attempt would
+            // throw a different exception.
             Awaitility.await()
                     .atMost(PATIENCE)
                     .untilAsserted(() -> assertThatThrownBy(() -> view.removeReplica(0, "n1", Duration.ofSeconds(1)))

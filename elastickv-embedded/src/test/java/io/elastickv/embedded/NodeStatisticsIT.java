@@ -144,8 +144,8 @@ class NodeStatisticsIT {
         });
         try {
             assertThat(statistics.watchSubscribers()).isOne();
-            // A large value produces a large watch response, which is a special case for the lag. The lag returns to
-            // zero only after the shard has reported that no further changes are waiting.
+            // Write a large value to test a special case of the watch lag statistic. After a large watch response, the
+            // lag returns to zero only once the shard has reported that no further changes are waiting.
             store.put(key, Bytes.copyOf(new byte[200_000]));
             eventually().until(() -> received.isDone() && statistics.watchLag().compareTo(NOTICEABLE) > 0);
             unblocked.complete(true);

@@ -295,8 +295,8 @@ final class OperationScenario {
     }
 
     /**
-     * Returns a node that has a replica of the shard. The result is never the node that runs the operation (the catalog
-     * leader), because the test will crash that node.
+     * Returns a node that has a replica of the shard and is not the catalog leader. The catalog leader runs the
+     * operation, and is excluded because the test will crash the leader during the operation.
      */
     private static String victim(OperationCrashRig rig, ShardInfo shard) {
         String driver = rig.catalogLeader();

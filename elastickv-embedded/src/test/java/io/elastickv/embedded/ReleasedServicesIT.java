@@ -177,8 +177,8 @@ final class ReleasedServicesIT extends ReleasedDataContract {
     /** No transaction is partly applied, no acknowledged transaction is lost, and no key stays locked. */
     private static void checkTransactions(ElastickvNode node, Properties notes, Source source) {
         for (int worker = 0; worker < WORKERS; worker++) {
-            // The notes record how many commits each worker had acknowledged. The backup is older than the notes and
-            // may have fewer commits. From the backup, expect only one commit per worker.
+            // The notes were saved with the test data and give each worker's number of acknowledged commits. The backup
+            // was taken earlier and may have fewer commits. For a backup, require only at least one commit per worker.
             long acknowledged = source == Source.BACKUP ? 1 : Long.parseLong(notes.getProperty("committed." + worker));
             Map<String, Long> found = counters(node).getAll(keysOf(worker));
             long count = Objects.requireNonNull(found.get(worker + "a"));

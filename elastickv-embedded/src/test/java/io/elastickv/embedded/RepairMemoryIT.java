@@ -82,8 +82,9 @@ class RepairMemoryIT {
             assertThatThrownBy(() -> admin.addReplica(0, "p3", PATIENCE))
                     .isInstanceOf(InvalidRequestException.class)
                     .hasMessageContaining("not enough free memory: node p3 needs");
-            // The up-front rejection depends on the nodes' memory reports, which may not include the last writes yet.
-            // With outdated reports, the move starts and is then undone. Retry until the move is rejected up front.
+            // The move should be rejected before it starts. That rejection depends on the nodes' memory reports, which
+            // may not include the last writes yet. With outdated reports, the move starts and is then undone. Retry
+            // until the move is rejected without starting.
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThatThrownBy(() -> admin.moveReplica(0, "p1", "p3", PATIENCE))
                             .isInstanceOf(InvalidRequestException.class)

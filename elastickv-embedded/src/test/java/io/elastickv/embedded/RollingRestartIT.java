@@ -135,8 +135,9 @@ class RollingRestartIT {
             for (int i : List.of(1, 2)) {
                 String node = LocalCluster.nameOf(i);
                 Readiness first = cluster.node(i).cluster().readiness(node, PROBING);
-                // The node should be ready, with one tolerated exception. On a busy machine, a leader may not hear from
-                // the node during the probe, and then reports too few complete replicas.
+                // The node should be ready. The test tolerates only one reason why it is not: "too few complete
+                // replicas". A leader on a busy machine may report this if it does not hear from the node during the
+                // readiness check.
                 assertThat(first.missing()).allMatch(reason -> reason.contains(" replicas are complete; "));
                 if (!first.isReady()) {
                     awaitReadiness(

@@ -107,9 +107,10 @@ final class WaitQueuesIT extends ServicesFixture {
         Bytes value = Bytes.copyOf(new byte[1 << 20]);
         long logBytes = node.metrics().logBytes();
         try (Prepared unused = new Prepared(key)) {
-            // At least one write per node must fail as "locked by a transaction". The leader sends that answer only 250
-            // ms before the deadline, so a stall of the machine can turn it into an unknown outcome. Use two very
-            // different deadlines, so that one stall cannot affect both writes.
+            // On each of the two nodes, at least one write must fail with "locked by a transaction". The leader sends
+            // that error only 250 ms before the write's deadline. If the machine stalls then, the write can fail with
+            // an unknown outcome instead. So send two writes per node, with very different deadlines: one stall cannot
+            // affect both.
             Stream.of(client, cluster.node(cluster.awaitLeaderOf(key)))
                     .map(through -> Stream.of(Duration.ofSeconds(2), Duration.ofSeconds(4))
                             .map(timeout ->

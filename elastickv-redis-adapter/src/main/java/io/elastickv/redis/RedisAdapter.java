@@ -182,9 +182,9 @@ public final class RedisAdapter implements AutoCloseable {
          * @param name the user's name
          * @param rules the user's rules, separated by spaces
          * @return this builder
-         * @throws IllegalArgumentException if the name is invalid or already defined. Also thrown if a rule is invalid,
-         *     and if a password contains an unresolved placeholder. The message gives the position of the rule but
-         *     never its text.
+         * @throws IllegalArgumentException if the name is invalid or already defined, a rule is invalid, or a password
+         *     contains an unresolved placeholder such as <code>${PASSWORD}</code>. If a rule is rejected, the message
+         *     gives the rule's position but never the rule's text.
          */
         public Builder user(String name, String rules) {
             User user = Rules.parse(Objects.requireNonNull(name, "name"), Objects.requireNonNull(rules, "rules"));

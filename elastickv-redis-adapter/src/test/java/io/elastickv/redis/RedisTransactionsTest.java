@@ -254,9 +254,10 @@ class RedisTransactionsTest {
                 assertThat(client.inline("GETRANGE {t}a 0 1")).isEqualTo("$2\r\n10\r\n");
             } else {
                 assertThat(reply).startsWith("*" + (changes + 1) + "\r\n+OK\r\n:4194304\r\n");
-                // The small transaction needs one store operation, a batch. The large transaction needs two, a read and
-                // a commit. It does not need the data that it reads. The read only lets the commands run on the thread
-                // that delivers the store's results, instead of on the connection's event loop.
+                // With 2 changes, the transaction needs one store operation, a batch. With more changes, this test
+                // expects two operations, a read and a commit. The data from the read is not used. The read only moves
+                // the execution of the commands from the connection's event loop to the thread that delivers the
+                // store's results.
                 assertThat(cluster.operations() - before).isEqualTo(changes == 2 ? 1 : 2);
             }
         }

@@ -146,9 +146,9 @@ final class DemoCluster implements AutoCloseable {
     @Override
     public void close() {
         resources.close();
-        // Take the lock to wait for a running call of startNode, so that no directory is removed under a starting node.
-        // That node needs no closing here: startNode adds the node to the closed "resources", which closes it at once.
-        // No further node can start afterwards.
+        // A call of startNode may still be running. Take the lock to wait for that call, so that no directory is
+        // removed while a node is starting. The new node needs no closing here: startNode adds it to "resources", which
+        // is already closed and therefore closes the node at once. No further node can start afterwards.
         synchronized (this) {
             temporaryFiles.close();
         }

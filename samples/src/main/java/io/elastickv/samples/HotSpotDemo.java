@@ -57,8 +57,8 @@ public final class HotSpotDemo implements Callable<Integer> {
     /**
      * The fraction of the operations that the demo's second workload sends to a single slot.
      *
-     * <p>The value is the largest fraction at which the cluster can still balance the load. A slot cannot be split, so
-     * one node serves all of the slot's operations. With five nodes, a node's fair share is one fifth.
+     * <p>A slot cannot be split, so one node serves all of the slot's operations. With five nodes, a node's fair share
+     * is one fifth of all operations. If one slot received more than a fifth, the cluster could not balance the load.
      */
     private static final double PART_OF_ONE_SLOT = 0.2;
 

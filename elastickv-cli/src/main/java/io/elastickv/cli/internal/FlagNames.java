@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
  * Adapts the library's error messages to the command-line tool. The library's messages name builder settings and Java
  * methods, and this class replaces those names with the tool's options and commands.
  *
- * <p>The replacement works on the message text, because some messages arrive from other nodes only as text. Each
- * pattern is a whole phrase, so that the name of a file, key or node does not match by accident.
+ * <p>Some error messages arrive from other nodes only as text, so this class searches the text for the names to
+ * replace. Each search pattern is a whole phrase, so that the name of a file, key or node does not match by accident.
  */
 final class FlagNames {
 

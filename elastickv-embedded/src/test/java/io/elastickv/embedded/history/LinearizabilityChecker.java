@@ -155,9 +155,9 @@ public final class LinearizabilityChecker {
     }
 
     /**
-     * Erases the results of all deletes, provided that the history stays non-linearizable. A delete's result says
-     * whether the key existed, and any write could have caused that result. As long as such a result remains, no write
-     * can be removed from the counterexample.
+     * Erases the results of all deletes, so that the counterexample can be shortened. A delete's result says whether
+     * the key existed. Any write could have caused that result, so no write can be removed while the result remains.
+     * The results are erased only if the history is still non-linearizable without them.
      */
     private List<Operation> withoutAnswersOfDeletes(List<Operation> operations, long deadlineNanos) {
         List<Operation> quiet = new ArrayList<>();
@@ -186,8 +186,9 @@ public final class LinearizabilityChecker {
         boolean anyWriteMatters = false;
         Set<String> seen = new HashSet<>();
         for (Operation operation : kept) {
-            // A failed compare-and-set, or a delete's result, does not tell which write it observed. If such a result
-            // remains, any write could be its cause, so all writes must be kept.
+            // Two kinds of result do not reveal which write the operation saw: a failed compare-and-set, and the result
+            // of a delete. Any write could have caused such a result. If a kept operation has such a result, all writes
+            // must be kept too.
             anyWriteMatters |= isRefusal(operation) || (operation.kind() == Kind.DELETE && operation.answer() != null);
             if (operation.kind() == Kind.READ) {
                 seen.add(String.valueOf(operation.value()));

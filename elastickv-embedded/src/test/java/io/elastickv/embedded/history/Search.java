@@ -31,17 +31,18 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>If an operation changes nothing and its result matches the current value, the search applies the operation at
  *       once. An example is a read that returned the current value.
- *   <li>An operation with an unknown outcome may take effect at any later time, or never. Postponing such an operation
- *       thus loses nothing, so the search applies it only when an in-flight operation depends on it. If two
- *       configurations are equal except that one has used up additional unknown operations, the search drops that
- *       configuration.
+ *   <li>An operation with an unknown outcome may take effect at any later time, or never. The search can thus safely
+ *       postpone such an operation, and applies it only when an in-flight operation depends on it. Suppose that two
+ *       configurations (possible states of the register) are equal, except that the second has applied additional
+ *       operations with unknown outcomes. The search then drops the second configuration.
  * </ul>
  */
 final class Search {
 
     /**
-     * A possible state of the register: its value, and the in-flight operations that have already taken effect. The
-     * operations are stored as bits, in {@code unknown} if their outcome is unknown and otherwise in {@code returning}.
+     * A possible state of the register (one key): its value, and the in-flight operations that have already taken
+     * effect. Each operation is one bit. The set {@code returning} holds the operations with a known outcome, and the
+     * set {@code unknown} holds those with an unknown outcome.
      */
     private record Configuration(@Nullable String content, BitSet returning, BitSet unknown) {}
 
@@ -159,8 +160,9 @@ final class Search {
         choose();
         Memo seen = new Memo();
         Memo result = new Memo();
-        // Start with the configurations that have applied the fewest operations with an unknown outcome. Many of the
-        // configurations that have applied more can then be skipped, because they offer no new options.
+        // A configuration is one possible state of the search. Some operations have an unknown outcome: start with the
+        // configurations that have applied the fewest of these operations. Configurations that have applied more of
+        // them often allow nothing new, and can then be skipped.
         PriorityQueue<Configuration> open =
                 new PriorityQueue<>(Comparator.comparingInt(c -> c.unknown().cardinality()));
         ArrayDeque<Configuration> found = new ArrayDeque<>();

@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /**
- * Starts watchers that first receive the state of a map while the map is being written. No key may be missing, revert
- * to an older value, or skip a write.
+ * Starts watchers on a map while the map is being written. Each watcher receives the map's current entries and then its
+ * changes. A watcher must never miss a key, see a key revert to an older value, or miss a write.
  */
 public final class MirrorWorkload extends Workload {
     /** Enough keys that the initial state is delivered in several steps. */

@@ -10,8 +10,9 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Runs transactions that book and cancel seats, with at most three bookings in two partitions together. A transaction
- * books a seat if there are fewer than three bookings, and otherwise cancels a booking.
+ * Runs transactions that book and cancel seats. The bookings are spread over two partitions of a map, and their total
+ * must never exceed three. A transaction books a seat if there are fewer than three bookings, and otherwise cancels a
+ * booking.
  *
  * <p>Each booking is a new key, so concurrent bookings never conflict on a key. Only the validation of the ranges that
  * were read can prevent a fourth booking.

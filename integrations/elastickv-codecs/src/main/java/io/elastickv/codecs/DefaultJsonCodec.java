@@ -153,8 +153,9 @@ final class DefaultJsonCodec<T> implements Codec<T> {
         try {
             stored = legacy.encodeKey(key);
         } catch (IllegalArgumentException e) {
-            // Encoding without the annotations has failed, so apply them after all. This cannot hide an existing entry:
-            // the previous release would have failed in the same way, and so never stored this key.
+            // The key could not be encoded with its Jackson annotations ignored, so encode it with the annotations. No
+            // existing entry becomes unreachable: the previous release would have failed in the same way, and so never
+            // stored this key.
             return withMatchingVersion(codec -> codec.encodeKey(key));
         }
         if (!Arrays.equals(annotated, stored.toByteArray())) {

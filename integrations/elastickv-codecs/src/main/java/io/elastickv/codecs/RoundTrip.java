@@ -172,10 +172,10 @@ final class RoundTrip {
         if (!copy.getClass().isInstance(original) || !visited.add(copy)) {
             return null;
         }
-        // Fields that are not JSON properties are missing from the copy. The loss is harmless if those fields only
-        // cache results. Assume that they do if equals still finds the two objects equal, and then compare only the
-        // properties. If all fields are properties, avoid calling equals. A generated equals overflows the stack on a
-        // cyclic object graph.
+        // The copy lacks all fields that are not JSON properties. The loss is harmless if those fields only cache
+        // results. If equals says that the original and the copy are equal, assume that the loss is harmless and
+        // compare only the properties. If every field is a property, skip the call to equals, because a generated
+        // equals overflows the stack on a cyclic object graph.
         boolean equal =
                 shape.overridesEquals() && !shape.states().stream().allMatch(State::property) && original.equals(copy);
         return compareFields(pair, original, copy, equal);
@@ -212,9 +212,9 @@ final class RoundTrip {
      *   <li>The field is a list, and the getter returns the same elements in another order.
      * </ul>
      *
-     * <p>The getter's result is not accepted if the class has its own {@code equals} that might find the copy different
-     * from the original. The expected value then remains the field's value, and the caller reports the difference as
-     * lost data.
+     * <p>If the class overrides {@code equals}, that method might find the decoded copy different from the original. In
+     * that case, the copy is compared with the original's field value, not with the getter's result. The caller then
+     * reports the difference as lost data.
      */
     private @Nullable Object visibleValue(State state, Object original, Object copy, @Nullable Object copied)
             throws ReflectiveOperationException {

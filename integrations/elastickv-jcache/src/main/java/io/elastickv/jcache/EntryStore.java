@@ -167,8 +167,9 @@ final class EntryStore<K, V> {
      * Removes outdated entries from the cache after the node has rejected their new values. The application's
      * {@code CacheWriter} has already stored the new values in the external system, so the cached values are wrong.
      *
-     * <p>The entries with the keys {@code stale} are removed only if {@code failure} shows that the node was
-     * overloaded, for example out of memory. Listeners receive no event for these removals.
+     * <p>If {@code failure} shows that the node was overloaded, for example out of memory, this method removes the
+     * entries whose keys are in {@code stale}. Otherwise it removes nothing. Listeners receive no event for these
+     * removals.
      */
     void discardIfRefused(Collection<Bytes> stale, CacheException failure) {
         try {

@@ -30,9 +30,9 @@ import org.slf4j.LoggerFactory;
  * operation that may call application code therefore has two steps. First, the operation runs outside any transaction.
  * Second, a transaction stores the result, provided that the entry has not changed in between.
  *
- * <p>An entry processor first runs outside any transaction. If another node changes the entry before the result is
- * stored, the processor runs again inside the transaction. If that transaction conflicts repeatedly, the store locks
- * the entry's key.
+ * <p>A JCache entry processor first runs outside any transaction. A transaction then stores the result. If another node
+ * has changed the entry in between, the processor runs again, this time inside the transaction. If that transaction
+ * conflicts repeatedly, the store locks the entry's key.
  */
 final class Operations<K, V> {
     enum Mode {
@@ -137,9 +137,10 @@ final class Operations<K, V> {
     /**
      * Runs an operation outside any transaction, and then stores the result in a transaction.
      *
-     * <p>If the entry changes before the result is stored, the operation must run again. The second run normally
-     * happens inside the transaction. However, the cache loader and the cache writer must never be called there. If the
-     * second run might call them, this method starts over outside the transaction.
+     * <p>If the cache entry changes before the operation's result is stored, the operation must run again. The second
+     * run normally happens inside the transaction that stores the result. However, that transaction must never call the
+     * cache loader or the cache writer. If the second run might call either of them, this method starts over outside
+     * the transaction.
      *
      * <p>A new load cannot start inside the transaction. Each load first writes a marker key, and that write must be
      * committed before the loader is called.
@@ -168,11 +169,12 @@ final class Operations<K, V> {
     }
 
     /**
-     * Runs an operation on the entry {@code found}, which was read earlier, and stores the change. If the entry has
-     * changed since that read, the operation runs again inside the transaction.
+     * Runs an operation on the previously read entry {@code found}, and stores the change. If the entry has changed
+     * since it was read, the operation runs again, inside the transaction that stores the change.
      *
-     * <p>The cache loader and the cache writer must not be called inside a transaction. If a second run might call
-     * either, this method returns an empty optional instead, and the caller starts over.
+     * <p>The cache loader and the cache writer must not be called inside a transaction. If repeating the operation
+     * inside the transaction might call the loader or the writer, this method returns an empty optional instead. The
+     * caller then starts over.
      */
     private <R> Optional<Outcome<R>> runAndStore(
             K key,
@@ -233,8 +235,8 @@ final class Operations<K, V> {
      * Stores one of the values that the cache loader returned for a request with several keys. If the key was written
      * or removed during the load, the loaded value may be outdated and is not stored.
      *
-     * <p>The argument {@code load} tells whether the key was written or removed while the loader ran. For a key that
-     * the loader returned without being asked for it, {@code load} is null.
+     * <p>The {@code load} object tracks whether the key was written or removed while the cache loader ran. If the
+     * loader returned a key that was not requested, {@code load} is null.
      */
     void storeLoaded(Bytes key, V value, boolean replace, @Nullable Load load) {
         long startNanos = System.nanoTime();

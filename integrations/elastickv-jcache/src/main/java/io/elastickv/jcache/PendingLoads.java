@@ -81,9 +81,9 @@ final class PendingLoads {
      * <p>The load that creates a key's marker owns the marker. When the owner finishes, the owner deletes the marker.
      * The deletion cancels all other loads of that key that are still running.
      *
-     * <p>If {@code replaces} is true, the new load is meant to overwrite the cached entry, and takes over the ownership
-     * of the marker. If an earlier load remained the owner and finished first, that load would cache its older data and
-     * cancel the new load.
+     * <p>If {@code replaces} is true, the new load is meant to overwrite the cached entry. The new load then becomes
+     * the owner of the key's marker, which the owner deletes on finishing. Otherwise an earlier load could finish
+     * first, cache its older data, and cancel the new load by deleting the marker.
      */
     Load begin(Bytes key, boolean replaces) {
         Bytes marker = markerOf(key);
@@ -106,9 +106,10 @@ final class PendingLoads {
                 }
             }
         } catch (OverloadedException e) {
-            // The node's memory is full, so the marker could not be written. Run the load anyway, but do not cache its
-            // value. Failing would break operations that must work on a full node: reads, and entry processors that
-            // remove an entry. The empty token matches no stored marker, so the load counts as cancelled.
+            // The node's memory is full, so the marker that records this load could not be written. Reads, and entry
+            // processors that remove an entry, must work even on a full node. Therefore run the load anyway, but with
+            // an empty token. That token matches no stored marker, so the load counts as cancelled and its value is not
+            // cached.
             return new Load(marker, Bytes.empty(), NOT_OWNER, e);
         } catch (ElastickvException e) {
             throw new CacheException(e);

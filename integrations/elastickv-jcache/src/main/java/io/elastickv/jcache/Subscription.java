@@ -188,10 +188,10 @@ final class Subscription<K, V> {
         boolean gone = type == EventType.REMOVED || type == EventType.EXPIRED;
         Bytes old = needsOld && !gone ? known.put(key, stored) : known.remove(key);
         boolean told = synchronous && envelope.origin() == store.origin && type != EventType.EXPIRED;
-        // While "resetting" is true, the watch is listing the existing entries. Those are not changes, so they normally
-        // produce no JCache events. There is one exception. If the cluster was unavailable when the listener was
-        // registered, the watch starts late. The writes in between then show up only in the listing. To report this
-        // cache instance's own writes, treat the listed entries that this instance wrote as events.
+        // While "resetting" is true, the watch is listing the existing entries. Listed entries are not changes, so they
+        // normally produce no JCache events. However, if the cluster was unavailable when the listener was registered,
+        // the watch starts late. Writes made between the registration and that start appear only in the listing. After
+        // a late start, therefore, report each listed entry that this cache instance wrote as an event.
         boolean isEvent = !resetting || (startsLate && envelope.origin() == store.origin);
         if (isEvent && !told) {
             deliver(type, key, gone ? old : stored, type == EventType.CREATED ? null : old);

@@ -15,9 +15,9 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Micrometer observations of one API call. If the call was made on the store, the call has an observation for the
- * store. The call also has one observation for each map that it uses. Thread-safe, because the body of a transaction
- * may run on another thread.
+ * Holds the Micrometer observations of one API call. Each map that the call uses gets one observation. A call made on
+ * the key-value store itself also gets the observation {@code elastickv.calls}. This class is thread-safe, because the
+ * body of a transaction may run on another thread.
  */
 final class ObservedCall {
 

@@ -11,8 +11,8 @@ import org.springframework.lang.Nullable;
 
 /**
  * The read-only Actuator endpoint {@code elastickvstatus}, which serves the live status page. The page shows the names
- * of locks and hot keys, which should not be public. The page therefore has its own endpoint. Applications often expose
- * the other endpoint, {@code elastickv}, without authentication so that a Kubernetes hook can call it.
+ * of locks and hot keys, which should not be public. Applications often expose the {@code elastickv} endpoint without
+ * authentication, so that a Kubernetes hook can call it. The status page therefore has a separate endpoint.
  */
 @WebEndpoint(id = "elastickvstatus")
 @ConditionalOnClass(WebEndpoint.class)

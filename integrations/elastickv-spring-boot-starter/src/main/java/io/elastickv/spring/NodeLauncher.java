@@ -117,9 +117,9 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
         try {
             return own(builder);
         } catch (IllegalArgumentException e) {
-            // A customizer may have set seeds. A node with seeds must use its configured address, and cannot use the
-            // random free port that the first attempt normally chooses. So try again with the configured address. If
-            // the exception had another cause, the second attempt fails too.
+            // The first attempt to start the node normally uses a random free port. That attempt fails if a customizer
+            // has set seeds, because a node with seeds must use its configured address. So try again with the
+            // configured address. If the exception had another cause, the second attempt fails too.
             return own(builder.address(
                     Objects.requireNonNullElse(properties.host(), "127.0.0.1"),
                     Objects.requireNonNullElse(properties.port(), Elastickv.DEFAULT_PORT)));

@@ -36,11 +36,13 @@ final class SharedNode {
      * Starts a node. If a node in this JVM already uses the data directory, returns that running node for sharing. The
      * running node is found by {@code identity}, which is derived from the properties.
      *
-     * <p>This method always tries to start a new node first, even if a running node has the same identity. The identity
-     * covers only the properties, and a customizer may have given the new node another directory and port.
+     * <p>Two nodes with the same identity may still use different directories and ports. The identity is derived only
+     * from the configuration properties, and a customizer can override those settings. This method therefore always
+     * tries to start a new node first, even if a running node has the same identity.
      *
-     * <p>A node is shared only if it is the only running node with the given identity. With several such nodes, this
-     * method cannot tell which node uses the data directory, and throws the exception of the failed start.
+     * <p>If the start fails because the data directory is in use, this method looks for a running node with the given
+     * identity. A single match is shared. With several matches, this method cannot tell which node uses the directory,
+     * and rethrows the exception of the failed start.
      */
     static synchronized SharedNode acquire(Object identity, Elastickv builder) {
         try {

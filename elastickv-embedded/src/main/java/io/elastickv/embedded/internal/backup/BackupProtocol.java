@@ -35,13 +35,13 @@ import org.jspecify.annotations.Nullable;
  *   <li>A <i>fetch</i> request reads blocks. The argument is the number of the first block. The response is
  *       {@code complete u8 | total blocks i64 | total entries i64 | count i32}, followed by {@code entries i32 | CRC
  *       i32 | length i32 | payload} for each block. The totals are final only if {@code complete} is 1.
- *   <li>An <i>end</i> request discards the state that was captured for the export. The response is empty. An export
- *       also uses this request to end its turn in the {@link CutQueue}. In that case, the field {@code export} holds
- *       the ID of the turn.
+ *   <li>An <i>end</i> request discards the state that was captured for the export. The response is empty. Concurrent
+ *       exports take turns, and an export also sends this request to end its turn in the {@link CutQueue}. In that
+ *       case, the request's field {@code export} holds the ID of the turn.
  * </ul>
  *
- * <p>A node of cluster version 2 does not use the export ID and the argument of a <i>prepare</i> request. Such a node
- * sends 0 in both fields, and ignores both fields when it receives the request.
+ * <p>For a <i>prepare</i> request, a node of cluster version 2 uses neither the export ID field nor the argument field.
+ * Such a node sends 0 in both fields, and ignores both fields when it receives the request.
  */
 final class BackupProtocol {
 

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class CutQueue {
     /**
-     * How long a request may wait in the queue before the queue refuses it. The refusal comes before the request would
-     * time out. The refused export keeps its place in the queue, and sends a new request.
+     * The maximum time that a backup export's request waits in the queue. After this time, the queue refuses the
+     * request, before the request can time out. The export keeps its place in the queue, and sends a new request.
      */
     static final long WAIT_NANOS = 1_000_000_000L;
 
@@ -28,8 +28,8 @@ final class CutQueue {
      * The time after which the queue assumes that an export's node has died. An export loses its turn this long after
      * the turn started. A waiting export loses its place if it sends no new request for this long after a refusal.
      *
-     * <p>A healthy export finishes its turn within these three seconds. The export needs at most one second to pause
-     * the shards' writes, and at most two seconds to resume the writes.
+     * <p>A healthy export finishes its turn in the queue within this timeout of three seconds. The export needs at most
+     * one second to pause the shards' writes, and at most two seconds to resume the writes.
      */
     static final long SILENCE_NANOS = 3_000_000_000L;
 

@@ -46,9 +46,9 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>The pause has timed out, so the leader has already resumed writes.
- *   <li>Another leader has been elected without this leader's knowledge. To rule out such an election, the leader
- *       confirms its leadership with a ReadIndex round, as for a linearizable read. The round starts after all shards
- *       have paused their writes.
+ *   <li>The shard has elected a new leader, and the old leader has not noticed. To detect this case, the leader that
+ *       paused the writes confirms its leadership with a ReadIndex round, as for a linearizable read. The round starts
+ *       after all shards have paused their writes.
  * </ul>
  *
  * <p>A concurrent split or merge cannot make the snapshot inconsistent. Each shard reports the slots that it owns while
@@ -118,9 +118,9 @@ final class CutTaker {
      * The time at which this export has used up three quarters of its timeout. Shards normally serve the oldest export
      * first, but from this time on, they serve this export last.
      *
-     * <p>Serving an export last when it is close to its timeout helps if too many exports are waiting. Suppose that the
-     * oldest export always went first. Each export would then wait until it was the oldest, which under overload is
-     * just before its timeout. No export would have enough time left to finish.
+     * <p>If shards always served the oldest export first, overload could make all exports time out. Each export would
+     * wait until it was the oldest, which under overload is just before its timeout. The export would then have too
+     * little time left to finish. Shards therefore serve an export last once it is close to its timeout.
      */
     private long lateNanos;
 
@@ -184,8 +184,9 @@ final class CutTaker {
      * refusal carries no error code, so this method searches the refusal's text. The search must match the wording of
      * every Elastickv release.
      *
-     * <p>The {@link CutQueue} normally prevents such collisions. They still happen if a leader change has discarded the
-     * queue, or if nodes run cluster version 2, which does not use the queue.
+     * <p>The {@link CutQueue} makes exports take turns, so they normally do not collide on a shard. Collisions still
+     * happen if a leader change has discarded the queue, or if nodes run cluster version 2, which does not use the
+     * queue.
      */
     private boolean hasCollided() {
         return problem.contains("is frozen already") || problem.contains("state cannot be");

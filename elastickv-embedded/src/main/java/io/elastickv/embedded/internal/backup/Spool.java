@@ -12,9 +12,9 @@ import java.util.List;
  * A temporary file on the leader's disk that stores a shard's exported blocks until the exporting node fetches the
  * blocks. Not thread-safe.
  *
- * <p>With this file, a slow exporting node does not hold up the replica. As soon as the file is written, the replica
- * can release its copy-on-write view of the shard. The file is never synced, because the file is useless after a
- * restart.
+ * <p>The spool file keeps a slow exporting node from holding up the shard's replica. Once the shard's data is in the
+ * file, the replica can release its copy-on-write view of the shard. The file is never synced, because the file is
+ * useless after a restart.
  */
 final class Spool implements AutoCloseable {
 

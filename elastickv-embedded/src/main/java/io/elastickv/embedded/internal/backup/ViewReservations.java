@@ -8,9 +8,9 @@ import java.util.Map;
  * Decides who may open the next copy-on-write view of one shard. A shard supports only one view at a time. Every
  * checkpoint needs a view. An export needs a view too, unless the export covers only a small map.
  *
- * <p>An export needs copy-on-write views of all shards at the same time, so all shards must choose the same export.
- * Every shard therefore prefers the export that started first. The start times come from the clocks of the exporting
- * nodes. A wrong clock only changes the order of the exports. Thread-safe.
+ * <p>An export needs copy-on-write views of all shards at the same time. If several exports compete, all shards must
+ * therefore serve the same export first. Every shard prefers the export that started earliest, according to the clocks
+ * of the exporting nodes. A wrong clock only changes the order of the exports. This class is thread-safe.
  */
 final class ViewReservations {
     /**

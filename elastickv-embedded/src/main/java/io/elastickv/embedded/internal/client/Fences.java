@@ -24,8 +24,9 @@ public final class Fences {
     private Fences() {}
 
     /**
-     * Returns the first fence whose lock is certainly no longer held with the fence's token. If a fence cannot be
-     * checked within the store's timeout, the fence is treated as still held. The future therefore never fails.
+     * Returns the first fence that is certainly lost. A fence names a lock and a fencing token, and is lost once the
+     * lock is no longer held with that token. A fence that cannot be checked within the store's timeout counts as not
+     * lost, so the returned future never fails.
      */
     public static CompletableFuture<Optional<Fence>> firstLost(Store store, Collection<Fence> fences) {
         return Futures.all(fences.stream().map(fence -> ifLost(store, fence)))

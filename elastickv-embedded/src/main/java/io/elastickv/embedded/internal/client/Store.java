@@ -235,8 +235,8 @@ public final class Store {
     }
 
     /**
-     * Returns whether the command already exists in cluster version 1. Redis transactions are a feature of version 1,
-     * so their commits must not wait until the cluster has activated version 2.
+     * Returns whether cluster version 1 already supports the command. Version 1 offers Redis transactions, so the
+     * commands that commit these transactions must be allowed before the cluster has activated version 2.
      */
     private static boolean isOfFirstVersion(Command command) {
         return command instanceof Command.AtomicBatch batch

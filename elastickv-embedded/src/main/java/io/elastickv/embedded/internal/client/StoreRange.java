@@ -201,8 +201,8 @@ public final class StoreRange<K, V> implements KeyRange<K, V> {
     /** Returns the keys of this range that follow a cursor. */
     KeyInterval keysAfter(String cursor) {
         byte[] key = RangeCursor.decode(format.prefix(), reverse, cursor);
-        // A map's range can be narrowed to one partition. The checksum accepts a cursor from any partition of the
-        // map, so check separately that the cursor belongs to this partition.
+        // This range may cover only one partition of a map (the keys with one hash tag). The cursor's checksum does not
+        // reveal that a cursor comes from another partition of the same map, so compare the partitions here.
         if (source instanceof PartitionSource && !keys.isEmpty() && !haveSamePartition(keys.from(), key)) {
             throw RangeCursor.invalid();
         }

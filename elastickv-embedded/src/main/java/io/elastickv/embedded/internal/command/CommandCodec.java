@@ -19,9 +19,9 @@ import java.nio.ByteBuffer;
  *   <li>the command's fields.
  * </ul>
  *
- * <p>Format version 2 adds one field after the session ID: the time at which the session was opened (varint). Only a
- * few commands use version 2, namely those whose client session was opened by one shard but which another shard
- * applies.
+ * <p>Format version 2 adds one field after the session ID: the time at which the session was opened (varint). A command
+ * uses version 2 only if one shard opened the client session and a different shard applies the command. Few commands
+ * meet that condition.
  *
  * <p>The timestamp is always at the same byte offset, so that the leader can write its own time into an envelope that
  * another node has already encoded.

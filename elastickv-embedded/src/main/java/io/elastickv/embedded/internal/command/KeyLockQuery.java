@@ -20,8 +20,9 @@ public sealed interface KeyLockQuery extends Query.OnSlot {
      *
      * @param shared the keys that other attempts may lock as shared keys too
      * @param exclusive the keys that no other attempt may lock
-     * @param inOrder whether the attempt follows the lock order, meaning that it so far holds locks only in shards with
-     *     lower slots. Only then can the request wait for other key locks without the risk of a deadlock.
+     * @param inOrder whether this attempt of the transaction locks shards in ascending order of their slots. The value
+     *     is true if the attempt so far holds locks only in shards with lower slots than this shard. Only then can the
+     *     request wait for other key locks without risking a deadlock.
      * @param ageMillis the time since the transaction's first attempt began, which determines the place in the queue
      */
     record Acquire(

@@ -215,9 +215,9 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * <p>Each attempt to copy the slots numbers its parts from 0. Part 0 discards the data that an earlier attempt has
      * copied.
      *
-     * <p>The possible results are the same as for {@link AbsorbSlots}. Two more cases lead to
-     * {@link CommandResult.WrongShard}: the preceding part is missing, or a later attempt to copy the slots has
-     * started.
+     * <p>This command has the same possible results as {@link AbsorbSlots}. It also returns
+     * {@link CommandResult.WrongShard} if the preceding part of the copied data is missing, or if a later attempt to
+     * copy the slots has started.
      *
      * @param number the position of the part in its attempt, starting at 0
      * @param isLast whether this part completes the copy. The source shard may send the last part only after it has
@@ -304,8 +304,9 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * Deletes the entries of the slots that this shard has handed to another shard. {@code epoch} identifies the
      * handover.
      *
-     * <p>If the shard still keeps the entries of a different handover, the result is {@link CommandResult.WrongShard}.
-     * In all other cases the result is {@link CommandResult.Done}, even if there is nothing to delete.
+     * <p>The result is {@link CommandResult.WrongShard} if the shard still stores entries that it handed to another
+     * shard under a different {@code epoch}. In all other cases the result is {@link CommandResult.Done}, even if there
+     * is nothing to delete.
      *
      * @param epoch the epoch of the {@link GiveSlots} command
      */

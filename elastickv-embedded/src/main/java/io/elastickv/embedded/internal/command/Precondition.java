@@ -113,11 +113,12 @@ public sealed interface Precondition extends Encodable {
     }
 
     /**
-     * A condition on a range of keys in one slot (ADR 0044). A requirement pairs this condition with a key, but that
-     * key only identifies the slot. Requires cluster version 3.
+     * A condition on a range of keys in one slot (ADR 0044). In a batch, every condition is paired with a key. For a
+     * range condition, that key only identifies the slot. Requires cluster version 3.
      *
-     * <p>The condition may guard only a whole batch, not a single write. If the batch is prepared in a two-phase
-     * commit, the range has a shared lock until the transaction finishes.
+     * <p>A range condition can be attached only to a whole batch of writes, not to a single write. If the batch is
+     * prepared in a two-phase commit, the transaction holds a shared lock on the key range until the transaction
+     * finishes.
      */
     sealed interface OnRange extends Precondition {
         KeyBounds keys();
@@ -129,8 +130,9 @@ public sealed interface Precondition extends Encodable {
     /**
      * Requires that the range still contains exactly the entries that a transaction has read.
      *
-     * <p>The check does not need to compare the entries one by one. If an entry was put, the highest version in the
-     * range has risen. If entries were only deleted or have expired, the number of entries has fallen.
+     * <p>Checking that a range is unchanged needs no comparison of individual entries. Any put since the transaction's
+     * read has raised the highest version in the range. Without a put, any deletion or expiry has lowered the number of
+     * entries.
      *
      * @param count the number of entries that have not expired
      * @param newestVersion the highest version of those entries, or 0 if there are none

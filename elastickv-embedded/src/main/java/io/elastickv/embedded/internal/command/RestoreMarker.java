@@ -10,9 +10,10 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
  * result names the last slot of the shard's contiguous slot range that contains {@code slot}. For example, if
  * {@code slot} is 100 and the shard owns the slots 0 to 499, the result names slot 499.
  *
- * <p>If the latest timestamp in the shard's applied log is before {@code millis}, the shard makes its version numbers
- * jump ahead. Later writes then get larger versions than any write that was made before {@code millis}. The fencing
- * tokens of locks are derived from versions, so new tokens are also larger than the tokens issued before the backup.
+ * <p>The backup was taken at the time {@code millis}. If the latest timestamp in the shard's applied log is earlier
+ * than that time, the shard makes its key versions jump ahead. Later writes then get larger versions than any write
+ * that was made before the backup. The fencing tokens of locks are derived from versions, so new tokens are also larger
+ * than the tokens issued before the backup.
  */
 public record RestoreMarker(int slot, long millis) implements Command.OnSlot {
     @Override

@@ -34,9 +34,9 @@ public record Ticket(long id, int permits, int capacity, long leaseMillis, Strin
     public static final long QUEUE_FULL = -3;
 
     /**
-     * A status code that tells the caller to repeat a {@link LeaseCommand} as a {@link CoordinationCommand.Acquire}.
-     * The shard returns this code if the lock already has requests that belong to sessions. Sessions exist only from
-     * cluster version 3 on, so the caller also learns that version 3 is active.
+     * A status code by which the shard rejects a {@link LeaseCommand}, because the lock already has requests that
+     * belong to sessions. The caller must repeat the request as a {@link CoordinationCommand.Acquire}. Sessions require
+     * cluster version 3, so this code also tells the caller that version 3 is active.
      */
     public static final long SESSION_REQUIRED = -4;
 

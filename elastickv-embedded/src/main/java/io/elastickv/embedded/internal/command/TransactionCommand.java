@@ -66,8 +66,9 @@ public sealed interface TransactionCommand extends Command.OnSlot {
      * or aborted.
      *
      * <p>If the transaction has already been aborted or has passed its deadline, the result is
-     * {@link TransactionResult.Decided}. Otherwise the shard runs {@code batch}, the primary slot's part of the
-     * transaction, and returns the batch's result. If the batch is applied, the shard also records the commit.
+     * {@link TransactionResult.Decided}. Otherwise the shard runs {@code batch} and returns the batch's result. The
+     * batch is the part of the transaction that belongs to the primary slot (the slot that records the outcome). If the
+     * batch is applied, the shard also records the commit.
      */
     record Commit(TransactionId id, List<Integer> preparedSlots, Command.AtomicBatch batch)
             implements TransactionCommand {
@@ -184,8 +185,9 @@ public sealed interface TransactionCommand extends Command.OnSlot {
     }
 
     /**
-     * Commits a transaction in the shard of its primary slot, which is the slot that records the decision. The shard
-     * applies the parts only if the conditions of all parts are met. The result is:
+     * Commits a transaction in the shard that owns the primary slot, where the transaction's outcome is recorded. Each
+     * of the {@code parts} holds the conditions and operations for one slot. The shard applies the parts only if all
+     * their conditions are met. The result is:
      *
      * <ul>
      *   <li>{@link TransactionResult.Decided} if the transaction was aborted or has passed its deadline;

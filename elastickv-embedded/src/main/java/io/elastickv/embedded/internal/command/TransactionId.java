@@ -9,8 +9,9 @@ import io.elastickv.embedded.internal.codec.Writable;
  *
  * @param beganMillis the start time of the transaction's first attempt; in a conflict, the younger transaction yields
  * @param primarySlot the slot in which the transaction is committed or aborted
- * @param deadlineMillis the time after which the attempt cannot commit, measured by the log of the shard that records
- *     the decision. The record of an abort is therefore needed only until this time.
+ * @param deadlineMillis the time after which the attempt cannot commit. The clock is the Raft log's timestamps in the
+ *     shard that records the commit or abort. A record of an abort is needed only until this deadline, because no
+ *     commit can follow later.
  */
 public record TransactionId(long beganMillis, long random, int primarySlot, long deadlineMillis)
         implements Writable, Comparable<TransactionId> {

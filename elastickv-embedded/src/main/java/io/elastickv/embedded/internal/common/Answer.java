@@ -5,8 +5,8 @@ import io.elastickv.api.Bytes;
 /**
  * The outcome of a request to change the cluster.
  *
- * @param text the result of a request that is done. For any other request, the reason why the request is not done; the
- *     reason changes as the request makes progress. The text may be empty
+ * @param text the result, if the request is done. Otherwise, the reason why it is not done, which changes as the
+ *     request makes progress. The text may be empty
  * @param body additional result data, for requests that return any
  */
 public record Answer(State state, String text, Bytes body) {

@@ -47,9 +47,9 @@ public final class HostNames {
      * Returns whether a host name has too few letters for this class to bypass the JVM's DNS cache. Returns false for
      * an IP address.
      *
-     * <p>The JVM caches each capitalization of a name for 30 seconds. This class avoids the cache by using a different
-     * capitalization every second, so it needs more than 30 capitalizations. A name with five letters has 32, but a
-     * name with four letters has only 16.
+     * <p>The JVM caches a DNS answer for 30 seconds, and treats {@code node} and {@code Node} as different names. This
+     * class bypasses the cache by using a different capitalization every second, so it needs more than 30
+     * capitalizations. Five letters allow 32 capitalizations, but four letters allow only 16.
      */
     static boolean hasTooFewSpellings(String host) {
         long letters = host.chars().filter(Character::isLetter).count();

@@ -64,8 +64,9 @@ public final class RpcMethods {
     public static final int READ = 17;
 
     /**
-     * Makes a shard reject the pending requests to split or to give slots away that expect the given epoch. The epoch
-     * is the version of the shard's slot assignment. The shard raises its epoch, so those requests no longer match.
+     * Cancels a shard's pending requests to split or to give slots away. Each such request expects a certain epoch,
+     * which is the version of the shard's slot assignment. The shard raises its epoch, and therefore rejects the
+     * requests that expect the given epoch.
      */
     public static final int FENCE_EPOCH = 18;
 

@@ -47,9 +47,9 @@ public final class DirectoryLock implements AutoCloseable {
     /**
      * The offset of the byte in the lock file that the directory's owner keeps locked.
      *
-     * <p>Some versions of this library lock the whole lock file instead of single bytes. A lock on the whole file
-     * overlaps the bytes {@code OWNED} and {@link #GATE}. Those versions therefore also fail to lock a directory that
-     * already has an owner.
+     * <p>Some versions of this library lock the whole lock file, whereas this version locks only the single bytes
+     * {@code OWNED} and {@link #GATE}. A lock on the whole file overlaps both bytes. So even a version that locks the
+     * whole file cannot lock a directory that already has an owner.
      */
     private static final long OWNED = 0;
 
@@ -198,9 +198,9 @@ public final class DirectoryLock implements AutoCloseable {
      * Checks that this process still owns the directory, unless the last {@link #check} was at most a millisecond ago.
      * Before acknowledging a write as stored, always call {@link #check} instead.
      *
-     * <p>Before an ordinary write, a check that is one millisecond old is good enough. If another process took over the
-     * directory just after that check, the process has only replaced the marker file so far. The process needs more
-     * than a millisecond before it modifies any other file.
+     * <p>Before an ordinary write, an ownership check that is one millisecond old is good enough. Suppose that another
+     * process took over the directory just after that check. Within one millisecond, that process can only have
+     * replaced the marker file. It needs longer than that before it modifies any other file.
      */
     void checkUnlessRecent() throws IOException {
         throwIfLost();

@@ -26,8 +26,9 @@ public final class FileErrors {
                     && (mentions(cause, "too many open files") || mentions(cause, "no file descriptors available"))) {
                 return true;
             }
-            // The operating system's error text may not be in English, in which case the search above misses it. So for
-            // a plain FileSystemException, test whether the process can still open a file descriptor.
+            // The check above looks for English phrases, but the operating system's error text may be in another
+            // language. For a FileSystemException (not a subclass), therefore, test whether the process can still open
+            // a file descriptor.
             if (cause.getClass() == FileSystemException.class && !canOpenDescriptors()) {
                 return true;
             }

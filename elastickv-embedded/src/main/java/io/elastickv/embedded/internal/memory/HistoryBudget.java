@@ -6,8 +6,8 @@ import io.elastickv.embedded.internal.command.LimitHistory;
  * The memory that a node grants to watch history. The watch history consists of the recent changes that shards retain
  * for watches (ADR 0035).
  *
- * <p>Watch history gets at most a quarter of the node's capacity. It also gets at most half of the memory that the
- * other data leaves free. The budget therefore shrinks before the node is full.
+ * <p>Watch history has two limits: a quarter of the data that the node can store, and half of the memory that other
+ * data leaves free. The lower limit applies, so the budget shrinks before the node is full.
  *
  * @param capacityBytes how much data the node can store
  * @param freeBytes how much more data the node could store if there were no history; negative if the other data already
@@ -23,9 +23,9 @@ public record HistoryBudget(long capacityBytes, long freeBytes, int nodes) {
     private static final long MAX_RESERVED_BYTES = 4 << 20;
 
     /**
-     * The fraction of its available memory to which a shard's watch history is limited. For example, with 100 MB
-     * available, the limit is 85 MB. The margin lets the available memory shrink a little before the limit has to
-     * change. Every change of the limit costs a log entry.
+     * A shard's watch history (recent changes kept for watches) may use this fraction of the memory available for it.
+     * For example, with 100 MB available, the limit is 85 MB. Every change of the limit costs a log entry. The margin
+     * avoids such a change when the available memory shrinks only a little.
      */
     private static final double TARGET = 0.85;
 

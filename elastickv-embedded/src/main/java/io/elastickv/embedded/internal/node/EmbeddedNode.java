@@ -404,9 +404,10 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         if (storage == null
                 ? membership.layout() != null
                 : NodeDirectory.hasCluster(storage.directory().path())) {
-            // This node belongs to a cluster, so close its connections. The peers then treat the failed node as down,
-            // and rebuild its replicas elsewhere after the time replaceDeadNodesAfter. A node that fails while the
-            // cluster is still forming stays connected, so that the other nodes can learn of the failure.
+            // This node has failed and belongs to a cluster, so close its connections. The peers then treat this node
+            // as down. Once the configured replaceDeadNodesAfter period has passed, the peers rebuild this node's
+            // replicas elsewhere. In contrast, a node that fails while the cluster is still forming stays connected, so
+            // that the other nodes can learn of the failure.
             threads.control(() -> NodeDisk.closeQuietly(channel));
         }
     }

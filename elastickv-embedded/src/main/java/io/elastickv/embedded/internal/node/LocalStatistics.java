@@ -40,8 +40,9 @@ final class LocalStatistics implements NodeStatistics {
     /**
      * The number of log entries that each follower lags behind, by shard.
      *
-     * <p>Only a shard's event loop can read the lags. Each measurement therefore reports the values that are already in
-     * this map, and asks the loop to refresh them. As a result, the reported lags are one measurement period old.
+     * <p>The followers' lags can be read only on the shard's event loop. Each measurement of the statistics therefore
+     * reports the lags cached in this map, and asks the loop to refresh them for the next measurement. The reported
+     * lags are thus one measurement period old.
      */
     private final Map<Integer, Map<String, Long>> followerLags = new ConcurrentHashMap<>();
 

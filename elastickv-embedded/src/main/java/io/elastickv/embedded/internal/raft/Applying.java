@@ -17,9 +17,9 @@ final class Applying {
     /**
      * The maximum number of entries that a lagging replica reads from disk at once in order to apply them.
      *
-     * <p>Entries from disk have a lower limit than entries in memory, so that a lagging replica does not delay the
-     * other groups on its event loop. The lagging replica catches up more slowly as a result. The delay is acceptable,
-     * because no request is waiting for that replica.
+     * <p>A replica applies fewer entries at once from disk than from memory. This lower limit keeps a lagging replica
+     * from delaying the other Raft groups on its event loop. The lagging replica catches up more slowly as a result,
+     * which is acceptable because no request is waiting for that replica.
      */
     private static final int MAX_ENTRIES_FROM_LOG = 256;
 

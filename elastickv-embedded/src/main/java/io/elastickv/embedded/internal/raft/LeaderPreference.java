@@ -137,8 +137,9 @@ final class LeaderPreference {
             }
         }
         if (handBackAtNanos != NEVER && !preferredWasAway && preferredLeads()) {
-            // A replica also starts the timer when the replica is created. If the preferred leader already leads and
-            // later gives up the leadership, the placement driver has asked for that, and handing back would undo it.
+            // The timer for handing the leadership back also starts when this replica is created. Cancel the timer,
+            // because the preferred leader already leads. If that leader later steps down, it does so at the placement
+            // driver's request, which a hand-back would undo.
             handBackAtNanos = NEVER;
         }
         if (handBackAtNanos != NEVER && nowNanos - handBackAtNanos >= 0) {

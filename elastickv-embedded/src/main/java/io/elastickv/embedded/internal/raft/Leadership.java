@@ -31,9 +31,10 @@ public final class Leadership {
     /**
      * Transfers the leadership to the replica on {@code node}, but only if that replica can take over immediately.
      *
-     * <p>A transfer to a replica that is not ready would stall all writes, because proposals are blocked during a
-     * transfer. A replica is not ready if it lags behind or has just lost its data directory. The replica must also
-     * have applied nearly its whole log, because a new leader serves no requests until its log is applied.
+     * <p>Writes are blocked during a leadership transfer, so a transfer to a replica that is not ready would stall all
+     * writes. A replica is not ready if it lags behind or has just lost its data directory. A replica is also not ready
+     * until it has applied nearly its whole log. The reason is that a new leader must apply its log before it serves
+     * requests.
      *
      * @param appliedIndex the applied index that the target replica has reported, or a negative value if it has no
      *     state

@@ -5,9 +5,9 @@ package io.elastickv.embedded.internal.raft;
  * a string that is unique among all current and former replicas of the group. A group whose members never change may
  * omit the key.
  *
- * <p>A replica gets a new key when its data is wiped, and when it is removed and re-created on the same node. With the
- * new key, the replica is a different member of the group. The new member does not inherit the earlier replica's votes
- * and acknowledgements.
+ * <p>A replica gets a new member ID ({@code node@key} with a new {@code key}) when its data is wiped. The same happens
+ * when the replica is removed and re-created on the same node. The group treats the replica as a different member,
+ * which does not inherit the earlier votes and acknowledgements.
  */
 public final class MemberId {
 

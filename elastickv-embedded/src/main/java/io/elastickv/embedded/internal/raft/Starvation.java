@@ -7,9 +7,9 @@ import java.util.function.LongSupplier;
  * Detects whether an event loop is starved of CPU time, as in a container with a small CPU quota. A starved event loop
  * spends much more time waiting for a CPU than running.
  *
- * <p>An event loop that is short of CPU time should write the Raft log on its own thread. Handing the write to the
- * log's writer thread would not help, because the writer thread would have to wait for a CPU too. Waking the writer
- * thread would also consume scarce CPU time.
+ * <p>An event loop that is short of CPU time should write the Raft log itself. Handing the write to the log's writer
+ * thread would not help, because the writer thread would have to wait for a CPU too. Waking the writer thread would
+ * also consume scarce CPU time.
  *
  * <p>Only the event loop's thread may use this class.
  */

@@ -28,9 +28,9 @@ final class Admission {
      * The maximum number of patient operations in flight. A patient operation is one that waits in a queue when a limit
      * is reached, instead of being rejected.
      *
-     * <p>The limit is high enough to keep all shards busy, and low enough that a started operation finishes soon. A
-     * timeout therefore usually occurs while the operation is still queued. The caller can then be sure that the
-     * operation had no effect.
+     * <p>This limit on operations in flight is high enough to keep all shards busy. It is also low enough that a
+     * started operation finishes soon. An operation that times out is therefore usually still queued. In that case, the
+     * caller can be sure that the operation had no effect.
      */
     private static final int MAX_PATIENT = 4096;
 
@@ -154,9 +154,9 @@ final class Admission {
     /**
      * Fails the queued operations whose deadline has passed, and then admits the queued operations that fit.
      *
-     * <p>Normally each finishing operation admits the queued operations, but a race can leave them in the queue. An
-     * operation that is about to be rejected briefly counts as in flight. If another operation finishes at that moment,
-     * the node still looks full and nothing is admitted. This method makes up for that.
+     * <p>This method admits operations that a race has left in the queue. Normally, each finishing operation admits the
+     * queued operations. However, an operation that is about to be rejected briefly counts as in flight. If another
+     * operation finishes at that moment, the node still looks full and nothing is admitted.
      */
     void expire(long nowNanos) {
         List<Waiting> expired = new ArrayList<>();

@@ -87,9 +87,9 @@ final class AnswerHandler implements Attempts.Outcomes {
         operation.ticket = ticket;
         failures.note(operation, Status.WAITING, client.lastAsked());
         if (ticket == WaitTerms.NO_TICKET) {
-            // The leader keeps no place in its queue (no ticket) because the deadline is near. Do not send another
-            // attempt, and let the operation fail at the deadline. Another attempt could time out, and the caller would
-            // then not know whether the operation had an effect.
+            // The operation's deadline is near, so the leader has not reserved a place (a ticket) for the operation in
+            // its wait queue. Do not send another attempt, and let the operation fail at the deadline. Another attempt
+            // could time out, and the caller would then not know whether the operation had an effect.
             client.retryIn(operation, operation.deadlineNanos - client.loop().nowNanos());
         } else {
             boolean large = operation instanceof ShardOperation.Write write && write.sendingBytes > 0;

@@ -169,8 +169,9 @@ final class Attempts {
             endpoint.group().wake();
         }
         String target = replicas.leaderOrNext(leader, write);
-        // Ask the target to relay the command only if the leader is known. If the leader is unknown, it is better that
-        // the target refuses the command and names the leader. Later commands can then go directly to the leader.
+        // The target node may not be the leader. If this node knows the leader, ask the target to relay the command
+        // there. If not, it is better that the target refuses the command and names the leader, because later commands
+        // can then go directly to the leader.
         boolean relayed = leader != null && !target.equals(leader);
         write.asked = relayed ? null : target;
         byte[] request = RouterProtocol.request(

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends a request again after a pause if a transaction has blocked the request.
  *
- * <p>This class is only a fallback, because a blocked request normally waits in the leader's {@link LockTable}. The
- * fallback is needed if the leader runs the previous release. It is also needed if the leader has just been elected and
- * did not know of the transaction yet.
+ * <p>A request that a transaction blocks normally waits in the leader's {@link LockTable}. This class is only a
+ * fallback that sends the request again. The fallback is needed if the leader runs the previous Elastickv release. It
+ * is also needed if a newly elected leader did not yet know of the blocking transaction.
  */
 final class BlockedRequests<R> implements Completion<R> {
     private final Scheduler scheduler;

@@ -7,9 +7,9 @@ import java.util.List;
  * A statement that a shard owned certain slots at a given epoch. The epoch is the version of the shard's slot
  * assignment.
  *
- * <p>If two claims cover the same slot, the claim with the larger epoch wins. This rule is safe only if claims describe
- * committed ownership, never planned ownership. A claim may be partial: the shard may also own slots that the claim
- * does not list.
+ * <p>A claim states that a shard owned certain slots at an epoch (a version of the slot assignment). If two claims
+ * cover the same slot, the larger epoch wins. This rule is safe only if claims describe committed ownership, never
+ * planned ownership. A claim need not list all of the shard's slots.
  *
  * @param shard the shard's ID
  * @param epoch the ownership epoch, which increases when the shard's slots change

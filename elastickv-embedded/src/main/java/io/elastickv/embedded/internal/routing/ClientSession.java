@@ -237,8 +237,9 @@ final class ClientSession {
     }
 
     /**
-     * Prepares a command for being sent to another shard. If the command may already have been applied, the command
-     * keeps its sequence number, so that the other shard can detect the duplicate. Otherwise the number is released.
+     * Prepares to redirect a command to another shard. If the command may already have been applied, the command keeps
+     * its sequence number, so that the other shard can detect a duplicate. If the command was certainly not applied,
+     * the command gives its sequence number back to the session.
      */
     void sendAway(ShardOperation.Write write) {
         if (!write.maybeApplied) {

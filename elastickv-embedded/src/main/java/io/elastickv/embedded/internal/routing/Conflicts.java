@@ -15,12 +15,12 @@ import java.util.concurrent.TimeUnit;
  * another transaction. The following rules prevent deadlocks, also across shards (ADR 0042):
  *
  * <ul>
- *   <li>A prepare or commit of a transaction that may hold locks never waits for an older transaction. It may wait only
- *       for the prepare, the commit or the prepared writes of a younger transaction. All these waits lead from older to
- *       younger transactions, so they cannot form a cycle. Any other request can thus safely wait for a prepare or
- *       commit.
- *   <li>A transaction locks its keys in a fixed order: shard by shard, from the lowest slot to the highest. A lock
- *       request that breaks this order never waits for another transaction's key lock.
+ *   <li>If a transaction may hold locks, its prepare and commit requests never wait for an older transaction. These
+ *       requests may wait only for a younger transaction: for its prepare, its commit or its prepared writes. Because
+ *       the older transaction is always the one that waits, these waits cannot form a cycle. Any other request can thus
+ *       safely wait for a prepare or commit.
+ *   <li>A transaction normally locks its keys shard by shard, from the lowest slot to the highest. If a transaction
+ *       requests a lock out of this order, the request never waits for another transaction's key lock.
  *   <li>A plain write holds no locks, only a place in the queue. A plain write may therefore wait for any other
  *       request.
  * </ul>
@@ -36,16 +36,16 @@ final class Conflicts {
     /**
      * The lifetime of a key lock.
      *
-     * <p>A plain write also waits at most this long for key locks and for other queued requests. The documentation
-     * promises that such a write is delayed by less than two seconds. The value of 1.8 seconds leaves 200 ms for
-     * replicating the write.
+     * <p>This constant also limits how long a plain (non-transactional) write waits for key locks and for other queued
+     * requests. The documentation promises that a plain write is delayed by less than two seconds. Waiting at most 1.8
+     * seconds leaves 200 ms for replicating the write.
      */
     static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_800);
 
     /**
-     * A dummy transaction that is older than every real transaction. A request that gives up is told which transaction
-     * has won. If no real transaction has won, for example because the winner is a plain write, this dummy is named
-     * instead.
+     * A dummy transaction that is older than every real transaction. When a request loses a conflict over a key and
+     * gives up, the response names the winning transaction. If there is no winning transaction, for example because a
+     * write outside any transaction has won, the response names this dummy.
      */
     static final Blocker OLDEST = new Blocker(new TransactionId(Long.MIN_VALUE, 0, 0, 0), 0, false);
 
@@ -143,9 +143,9 @@ final class Conflicts {
                 waiter = readers.predecessor(request);
             }
             if (waiter != null) {
-                // A write waits behind an earlier write only until that earlier write has used up its maximum waiting
-                // time. If the earlier write is still queued then, a prepared transaction is blocking it. Later writes
-                // must not be held up as well.
+                // Each write has a maximum waiting time. A write that is still queued after that time is blocked by a
+                // prepared transaction, and must not hold up later writes. A later write therefore waits behind an
+                // earlier write only until the earlier write's waiting time is used up.
                 long maxNanos = locks || waiter.kind.isLock() ? patienceNanos : patienceLeft(waiter, nowNanos);
                 if (maxNanos > 0) {
                     return new WaitFor(waiter, maxNanos);

@@ -14,8 +14,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A set of lock table entries that can be searched for conflicts. Every key has its own queue in arrival order, so a
- * search for a key takes logarithmic time however many requests use the key. Not thread-safe.
+ * A set of lock requests that can be searched for conflicts. For every key, the requests are kept in a separate queue
+ * in arrival order. A search for a key therefore takes logarithmic time, even if many requests use the key. Not
+ * thread-safe.
  */
 final class FootprintIndex {
 

@@ -16,9 +16,9 @@ import java.util.function.Supplier;
  * Rate-limits the writes to hot keys, so that a shard's leader has time left for other keys. A hot key is a single key
  * that causes nearly all of the shard's load. Such a key is called <em>relieved</em> while the limit applies.
  *
- * <p>Each relieved key has a token bucket. Together, the buckets receive a fixed share of the leader's estimated write
- * capacity. A write that finds no token is rejected as overloaded, and the router retries the write until its deadline.
- * This class must be used on the event loop of the shard's Raft group.
+ * <p>Each rate-limited key has a token bucket. Together, the buckets allow a fixed share of the writes that the leader
+ * is estimated to be able to handle. If a key's bucket is empty, a write is rejected as overloaded, and the router
+ * retries the write until the write's deadline. This class must be used on the event loop of the shard's Raft group.
  */
 final class KeyRelief {
 
@@ -44,9 +44,10 @@ final class KeyRelief {
     /**
      * The maximum factor by which the estimated cost of a write may grow from one second to the next.
      *
-     * <p>Without this cap, the rate limit could keep tightening itself. The measured time includes unrelated work on
-     * the machine, and is divided by the number of writes. Fewer writes therefore make each write look more expensive.
-     * A higher cost lowers the rate limit, which leads to even fewer writes.
+     * <p>Without this cap on the estimated cost of a write, a hot key's rate limit could keep falling. The cost is the
+     * measured time divided by the number of writes, and that time includes unrelated work on the machine. Fewer writes
+     * therefore make each write look more expensive. A higher cost lowers the rate limit, which leads to even fewer
+     * writes.
      */
     private static final double MAX_COST_GROWTH = 1.1;
     /** The capacity of a bucket, in seconds' worth of tokens. This capacity lets short bursts pass. */

@@ -250,15 +250,18 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
         }
 
         /**
-         * Handles a command whose transaction has lost a conflict and must give up. A client that has sent
-         * {@link WaitTerms} gets a special conflict response. A client of cluster version 2 sends no such terms and
-         * understands only ordinary command results. For such a client, there are two cases:
+         * Handles a command whose transaction has lost a conflict and must give up. If the client has sent
+         * {@link WaitTerms} (its conditions for waiting), the client gets a special conflict response. An older client,
+         * of cluster version 2, sends no {@code WaitTerms} and understands only ordinary command results. For an older
+         * client, there are two cases:
          *
          * <ul>
-         *   <li>A prepare is answered with {@code Blocked} and is not proposed. The client then aborts the transaction
-         *       in all slots. That abort also undoes any earlier attempt of the prepare that was applied.
-         *   <li>A command other than a prepare is proposed despite the conflict. The command may be a retry of a
-         *       command that was already applied. Only applying the log entry reveals the true result.
+         *   <li>A prepare command of two-phase commit gets the result {@code Blocked} and is not proposed to the Raft
+         *       log. The client then aborts the transaction in all slots. If an earlier attempt of the same command was
+         *       applied, the abort undoes that attempt too.
+         *   <li>Any command except a transaction's prepare command is proposed to the Raft log despite the conflict.
+         *       The command may be a retry whose earlier attempt was already applied. Its true result is known only
+         *       when the new log entry is applied.
          * </ul>
          */
         @Override

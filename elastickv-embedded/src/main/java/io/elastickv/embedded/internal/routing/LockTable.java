@@ -118,8 +118,9 @@ final class LockTable {
                         .forEach(blocker -> blocking.add(blocker.transaction()));
             }
         }
-        // Also add every transaction for which a query is waiting. The loop above finds transactions by the keys in a
-        // request's footprint, and a query's footprint does not always list the blocked key.
+        // Also add every transaction for which a query is waiting. The loop above can miss these transactions: it
+        // checks only the keys that a request lists (its footprint), and a query does not always list the key on which
+        // it is blocked.
         intentWaiters.forEach((transaction, waiters) -> {
             if (waiters.stream().anyMatch(waiter -> waiter.kind == Kind.READ)) {
                 blocking.add(transaction);
@@ -192,8 +193,9 @@ final class LockTable {
     }
 
     /**
-     * Releases the key locks that a transaction attempt holds in this shard. Prepares and lock requests that are still
-     * waiting under the same ID are refused. The attempt has ended, so locks granted later would never be released.
+     * Releases the key locks that a finished transaction attempt holds in this shard. Also refuses the attempt's
+     * waiting lock requests and prepare requests (the first phase of a commit) that have the same ID. If those requests
+     * were granted later, nobody would release their locks.
      */
     void unlock(TransactionId attempt) {
         List.copyOf(conflicts.locksOf(attempt)).forEach(this::discard);

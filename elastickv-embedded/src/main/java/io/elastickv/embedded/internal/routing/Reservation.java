@@ -6,8 +6,9 @@ import io.elastickv.api.ElastickvException;
  * Capacity that is reserved in the node's {@link Admission} for a call that sends several commands. The commands
  * themselves are then sent as {@link Router#ALWAYS_ADMITTED}.
  *
- * <p>A transaction must reserve capacity for all its commands at once. If a transaction waited for more capacity while
- * holding locks, a deadlock could occur. The requests that wait for those locks could occupy all the capacity.
+ * <p>The node limits the number and total size of its operations in flight. A transaction must reserve its share of
+ * this capacity for all its commands at once. Otherwise the transaction could deadlock: it could hold locks and wait
+ * for more capacity, while requests that wait for those locks occupy all the capacity.
  */
 final class Reservation extends ShardOperation {
     private final Completion<Runnable> completion;

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Even an outdated claim is useful, because the previous owner of a slot is the best shard to ask for the current
  * owner.
  *
- * <p>Ownership is stored as runs of consecutive slots, not per slot. Building a table must be fast, because a table is
- * built while a split is being applied and callers are waiting.
+ * <p>Callers wait for a new route table while a shard split is being applied, so building a table must be fast. This
+ * class therefore stores one owner for each run of consecutive slots, rather than one for each slot.
  */
 final class RouteBook {
 

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * reaches a limit. A single command that stays unanswered for a long time can therefore make the session full and block
  * all new commands.
  *
- * <p>If a session is full although only a few of its commands are unanswered, a new session takes over the new
- * commands. The old session ends when its last command finishes.
+ * <p>One long-unanswered command can fill a session's range of sequence numbers. If a session is full with only a few
+ * unanswered commands, new commands use a new session. The old session ends when its last command finishes.
  */
 final class SessionWindow {
 
@@ -30,13 +30,15 @@ final class SessionWindow {
      */
     private static final int MAX_COMMANDS = 16_384;
     /**
-     * The number of extra sequence numbers that only commands which release locks may use. The commands that fill a
-     * session may be waiting for those locks, so a release must be possible even in a full session.
+     * The number of extra sequence numbers that are reserved for commands that release locks. A session is full when
+     * its commands in flight span all normal sequence numbers. Those commands may be waiting for locks, so releasing
+     * the locks must still be possible.
      */
     private static final int RESERVED_COMMANDS = 4_096;
     /**
-     * The threshold for replacing a full session. A session is full when its oldest unanswered command is too far
-     * behind its newest. If fewer than this many commands are unanswered at that point, a new session takes over.
+     * A full client session is replaced by a new session only if fewer than this many of its commands are unanswered. A
+     * session is full when the sequence numbers of its oldest unanswered command and its newest command are too far
+     * apart.
      */
     private static final int FEW_COMMANDS = MAX_COMMANDS / 2;
     /**
@@ -233,8 +235,9 @@ final class SessionWindow {
      * Returns the acknowledgment to send with a write. The shard may discard the results of all sequence numbers below
      * the returned number.
      *
-     * <p>The result is the oldest unanswered sequence number of the write's session, and is never above the write's own
-     * number. If the session has been lost, the result is 0, so that the shard discards nothing.
+     * <p>The returned number belongs to the oldest write in the same session that still awaits a response. It never
+     * exceeds the sequence number of {@code write}. If the session has been lost, the method returns 0, so that the
+     * shard discards nothing.
      */
     long ackedBelow(ShardOperation.Write write) {
         Place oldest = write.place == null ? null : write.place.session.places.peek();

@@ -22,8 +22,8 @@ abstract class ShardOperation {
     final long startNanos;
     final long deadlineNanos;
     /**
-     * The client that owns the operation, or null during a handover. A client that does not own the operation reads
-     * this field only to check whether it is the owner.
+     * The shard client that owns this operation, or null while the operation is being passed to another shard's client.
+     * Other clients read this field only to find out that they are not the owner.
      */
     @Nullable
     ShardClient holder;
@@ -101,8 +101,9 @@ abstract class ShardOperation {
          */
         boolean needsResultFromLog;
         /**
-         * The size of the command if its capacity was reserved in advance through a {@link Reservation}, and otherwise
-         * 0. The node's limits on requests in flight do not count such a command a second time.
+         * The command's size in bytes, if a {@link Reservation} has counted the command in advance against the node's
+         * limits on requests in flight. The limits do not count such a command a second time. The value is 0 for a
+         * command without a reservation.
          */
         int reservedBytes;
         /** The bytes that are reserved while a large command is being sent, or 0. */
@@ -111,9 +112,9 @@ abstract class ShardOperation {
         @Nullable
         ClientSession home;
         /**
-         * The sequence number below which a shard may discard the results of this command's session. When the command
-         * moves to another shard, the session's current value is saved in this field. The attempts at the new shard
-         * send the saved value.
+         * A shard may discard the results of the commands in this command's session whose sequence numbers are below
+         * this limit. The session normally computes the limit. When this command moves to another shard, the current
+         * limit is saved here, and each attempt at the new shard sends the saved limit.
          */
         long ackedBelow;
         /** The command's position in its session. Only the event loop of {@link #home} uses this field. */

@@ -8,9 +8,9 @@ import java.util.Objects;
 /**
  * Holds back an operation until the cluster version that introduced the operation is active.
  *
- * <p>A node that has just started or formed a cluster needs a moment to learn the active version, so operations wait
- * during a grace period. After the grace period, an operation that needs an inactive version fails at the next call of
- * {@link #expire}. This class is thread-safe.
+ * <p>A node that has just started or formed a cluster needs a moment to learn which cluster version is active. During a
+ * grace period, an operation therefore waits for the version that it needs. If that version is still inactive after the
+ * grace period, the next call of {@link #expire} fails the operation. This class is thread-safe.
  */
 final class VersionGate {
     /** The time after joining the cluster within which a node learns which versions the other members support. */

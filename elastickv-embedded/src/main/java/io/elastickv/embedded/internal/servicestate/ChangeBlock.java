@@ -17,11 +17,12 @@ import java.util.UUID;
  * has two advantages:
  *
  * <ul>
- *   <li>The blocks of a busy watch nearly all end up in the same few high slots, so those slots keep a steady size. If
- *       blocks were spread over random slots, the storage engine would repeatedly grow and shrink each slot's table.
- *   <li>A merge moves a shard's slots to another shard, lowest slots first. A block is stored in its highest slot, so
- *       the block moves only after all its other slots. A moved block thus never contains changes of slots that stay
- *       behind.
+ *   <li>A busy watch's blocks of changes nearly all end up in the same few high-numbered slots, so the amount of data
+ *       in those slots stays steady. If blocks were spread over random slots, the storage engine would repeatedly grow
+ *       and shrink each slot's table.
+ *   <li>A merge moves a shard's slots to another shard, lowest slots first. A block is stored in the highest slot that
+ *       its changes belong to. By the time the block moves, the slots of its other changes have therefore moved too. A
+ *       moved block thus never contains changes of slots that stay behind.
  * </ul>
  *
  * <p>A block with a single change has the format of cluster version 2. A block with several changes has a longer key,

@@ -137,8 +137,8 @@ final class ChangeLog {
      * Drops the oldest change, and returns the position of the last dropped change. The log must not be empty, and
      * {@link #endDropping} must be called before the command ends.
      *
-     * @param excessBytes the total number of bytes that the caller still has to drop from this log. If the whole oldest
-     *     block fits into this number, the method drops the whole block at once, without reading it.
+     * @param excessBytes the total number of bytes that the caller still has to drop from this log. If the oldest block
+     *     of changes has at most this many bytes, the method drops the whole block at once, without reading it.
      */
     ChangePosition dropOldest(long excessBytes) {
         if (unpacked.isEmpty() && !blocks.isEmpty()) {
@@ -210,8 +210,9 @@ final class ChangeLog {
     }
 
     /**
-     * Moves the changes of two logs into one new log, all of whose changes are stored. A block is rewritten only if its
-     * positions overlap with a block of the other log. At most one block of each log is on the heap at a time.
+     * Moves the changes of two logs into one new log, and flushes the new log to the store. Changes are stored in
+     * blocks, and a block is rewritten only if its positions overlap with a block of the other log. At most one block
+     * of each log is on the heap at a time.
      */
     static ChangeLog merge(ChangeLog one, ChangeLog other) {
         one.flush();

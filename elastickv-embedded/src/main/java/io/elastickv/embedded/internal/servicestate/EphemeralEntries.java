@@ -19,8 +19,8 @@ import java.util.stream.Stream;
 
 /**
  * Implements ephemeral entries, which are ordinary keys whose values are tied to a lock session (ADR 0045). For each
- * such entry, the session has a ticket that records the version of the value. When the ticket ends, the key is deleted,
- * but only if the key still has that version.
+ * such entry, the session holds a ticket, the same kind of record as for a held lock. The ticket stores the version of
+ * the value. When the ticket ends, the key is deleted, but only if the key still has that version.
  *
  * <p>Several methods have a parameter named {@code data}. That function applies a write command to an ordinary key,
  * unless a transaction has locked the key.
@@ -33,8 +33,8 @@ final class EphemeralEntries {
     private final LockSessions sessions;
 
     /**
-     * The tickets that have ended but whose ephemeral values could not be deleted yet, because a transaction has locked
-     * the key. The map's key is the key under which the ticket is stored.
+     * The ended tickets whose values still have to be deleted, because a transaction has locked the value's key. A
+     * ticket ties an ephemeral value to a lock session. This map is indexed by each ticket's own storage key.
      */
     private final NavigableMap<byte[], StoredTicket> orphans = new ConcurrentSkipListMap<>(KeyInterval.order(false));
 

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The recorded changes of one watch on a shard. A feed normally has one {@link History}.
  *
- * <p>After a shard merge, a feed can have several histories, each for different slots. Each history holds all changes
- * from some log position on, called the history's floor. Histories that came from different shards may have different
- * floors.
+ * <p>After a shard merge, a feed (the recorded changes of one watch) can consist of several histories, each for
+ * different slots. Each history holds all changes from some log position on. That starting position, called the floor,
+ * may differ between histories that came from different shards.
  */
 final class Feed {
     static final Changes UNWATCHED = new Changes(Changes.Status.UNWATCHED, List.of());
@@ -58,9 +58,9 @@ final class Feed {
      * <p>Histories with the same floor are always joined, because that loses no changes. Histories that came from the
      * same merged shard usually have the same floor.
      *
-     * <p>If there are still too many histories, histories with different start positions are joined too. The joined
-     * history starts at the later position, so the changes before that position are lost. To lose few changes, the
-     * method first joins the pair whose start positions are closest.
+     * <p>Each history holds the changes of one slot range from a start position on. If too many histories remain, the
+     * method also joins histories whose start positions differ. The joined history starts at the later position, so the
+     * earlier changes are lost. To lose few changes, the method first joins the pair whose start positions are closest.
      */
     void joinHistories() {
         while (true) {
@@ -93,8 +93,9 @@ final class Feed {
     }
 
     /**
-     * Drops the oldest changes until the feed has at most the given size. The histories are compared by log time,
-     * because the versions of different shards' logs do not show which change is older.
+     * Drops the oldest changes until the feed has at most the given size. The changes may come from different shards'
+     * logs, whose version numbers do not show which change is older. This method therefore compares the changes' log
+     * timestamps.
      */
     void trimTo(long maxBytes) {
         Set<History> trimmed = new LinkedHashSet<>();

@@ -93,9 +93,9 @@ public final class Feeds {
     /**
      * Reads the watches from the store.
      *
-     * @param before the instance that this one replaces, or null. For the slots that the shard still owns, the watch
-     *     histories are reused from {@code before} instead of being read from the store. The slot range of
-     *     {@code before} must start at or below the shard's new first slot.
+     * @param before the {@code Feeds} object that the new object replaces, or null. If {@code before} has watch
+     *     histories for slots that the shard still owns, those histories are reused instead of being read from the
+     *     store. The first slot of {@code before} must not be higher than the shard's new first slot.
      */
     Feeds(SystemEntries entries, Waiters waiters, @Nullable Feeds before) {
         this.entries = entries;
@@ -400,8 +400,9 @@ public final class Feeds {
     }
 
     /**
-     * Prepares the histories for a division of the shard at {@code slot}. A history that spans this point is split into
-     * one history for the slots below {@code slot} and one for the other slots.
+     * Prepares the shard's watch histories for dividing the shard at {@code slot}. Each history covers a range of
+     * slots. A history with slots on both sides is split in two: one for the slots below {@code slot}, and one for the
+     * rest.
      */
     public void divideBefore(int slot) {
         flush();

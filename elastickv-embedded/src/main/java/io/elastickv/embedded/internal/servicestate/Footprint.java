@@ -120,8 +120,9 @@ public record Footprint(
     /**
      * Returns the keys that must be free of locks before a transaction's command of cluster version 2 can run.
      *
-     * <p>Even a get needs exclusive access to its key here, because in version 2 a get waits for other locks just as a
-     * write does. Once the get holds its lock, however, that lock does not block readers.
+     * <p>In cluster version 2, a get waits for other locks on its key just as a write does. This method therefore lists
+     * even the key of a get as needing exclusive access. However, the lock that the get then acquires does not block
+     * readers.
      */
     private static Footprint ofLegacyRequest(TransactionId owner, Command.AtomicBatch batch) {
         Footprint footprint = ofBatches(owner, List.of(batch), true);

@@ -11,8 +11,9 @@ import java.util.TreeMap;
  * The size limit of a shard's watch history (ADR 0035). Each node of the shard can set a limit through the log, and
  * there is also a built-in limit. The smallest of these limits applies.
  *
- * <p>The nodes' limits are stored as one internal entry in the shard's first slot. The constants of this class affect
- * how the log is applied, so changing a constant changes the replicated state. The public methods are thread-safe.
+ * <p>The history size limits that the nodes have set are stored together in one internal entry, in the shard's first
+ * slot. The constants of this class affect how replicas apply the log, so changing a constant changes the replicated
+ * state. The public methods are thread-safe.
  */
 public final class HistoryLimits {
     /** The built-in limit per slot, which adds up to 64 MiB over all slots of the cluster. */

@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread may look up the transaction that blocks a key or a range. All other methods must be called on the apply
  * thread.
  *
- * <p>Looking up a blocking transaction requires the current time, because a shared lock starts to block readers when
- * the locked key expires. A query must pass its own read time or the latest timestamp in the shard's log, whichever is
- * later.
+ * <p>A transaction's shared lock on a key starts to block readers when the key expires. To look up the transaction that
+ * blocks a key, a query must therefore pass the current time. The current time is the later of two times: the query's
+ * own read time, and the latest timestamp in the shard's log.
  */
 public final class Intents {
     private record KeyLock(Intent intent, Access access) {}
@@ -78,8 +78,8 @@ public final class Intents {
 
     /**
      * Registers a listener that is notified when a prepared transaction stops relying on a distributed lock. A
-     * transaction can be conditional on holding such locks (fences). When the transaction ends in a slot, the listener
-     * receives the key of each of those locks.
+     * transaction can require that certain locks are still held. When the transaction's part in a slot ends, the
+     * listener receives the key of each lock that this part required.
      */
     void onFenceReleased(Consumer<byte[]> listener) {
         onRemoved(intent -> intent.batch().requirements().stream()

@@ -77,9 +77,9 @@ public final class Leases {
     }
 
     /**
-     * Returns the internal key that stores a lock, and on which a fenced write checks that the lock is still held. The
-     * key is in the slot of the lock's name. With a hash tag in the name, a lock can thus be placed in the same slot as
-     * the keys that the lock protects.
+     * Returns the internal key under which the lock {@code name} is stored. A fenced write (a write that requires the
+     * lock) uses this key to check that the lock is still held. The key is in the same slot as the lock's name. A hash
+     * tag in the name can thus place the lock in the same slot as the keys that it protects.
      */
     public static byte[] keyOf(byte[] name) {
         return ReservedKeys.system(ReservedKeys.QUEUE, KeySlot.of(name), name);
@@ -97,9 +97,9 @@ public final class Leases {
     }
 
     /**
-     * Returns the earliest time at which a lock's new fencing tokens are sure to exceed all its earlier tokens. Fencing
-     * tokens are computed from the current time, so a later time gives a larger token. {@code queue} is the lock's
-     * stored entry.
+     * Returns the earliest time at which it is safe to issue new fencing tokens for a lock. Tokens are computed from
+     * the current time. From the returned time on, every new token is sure to exceed all the lock's earlier tokens.
+     * {@code queue} is the lock's stored entry.
      */
     public static long millisAboveTokens(byte[] queue) {
         return SystemEntries.decode(queue, TicketQueue::read).millisAboveTokens();

@@ -18,8 +18,9 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Liveness {
     /**
-     * The next step that the leader should take for a transaction. If the step is a probe of the log or an attempt to
-     * end the transaction, the leader must report when that step has ended.
+     * The leader's next step for a transaction: wait, append an empty log entry ({@code PROBE}), or try to end the
+     * transaction ({@code RESOLVE}). When a {@code PROBE} or {@code RESOLVE} step has ended, the leader must report
+     * that to {@code Liveness}.
      */
     public enum Action {
         WAIT,
@@ -28,22 +29,25 @@ public final class Liveness {
     }
 
     /**
-     * The minimum time for which this replica must have been the leader and received no heartbeat, before a transaction
-     * counts as abandoned. Heartbeats do not arrive during an election and are forgotten in a split. After either
-     * event, a live coordinator needs time to send another heartbeat.
+     * The minimum time that this replica waits for a heartbeat from a transaction's coordinator before it treats the
+     * transaction as abandoned. Only time spent as the leader counts. Heartbeats do not arrive during an election, and
+     * a shard split discards the record of earlier heartbeats. After either event, a live coordinator needs time to
+     * send another heartbeat.
      */
     private static final long MIN_OBSERVED_MILLIS = 1_000;
 
     /**
-     * The maximum amount that the time between two checks adds to the measured time without a heartbeat. A longer gap
-     * between checks means that the leader itself was paused, and could not have received heartbeats.
+     * The leader measures how long a transaction has had no heartbeat by adding up the gaps between its checks. Each
+     * gap counts as at most this many milliseconds. A longer gap means that the leader itself was paused, and could not
+     * have received heartbeats.
      */
     private static final long MAX_STEP_MILLIS = 300;
 
     /**
-     * The time without a heartbeat after which the leader suspects that the coordinator is gone. Heartbeats may merely
-     * be delayed in the log, so the leader first appends an empty entry and waits until it is applied. The leader can
-     * then abort the transaction at its next check, about two seconds after the last heartbeat.
+     * How long a shard's leader waits for a heartbeat before it suspects that a transaction's coordinator is gone.
+     * Heartbeats travel through the log and may merely be delayed there. To rule that out, the leader appends an empty
+     * entry and waits until the entry is applied. At its next periodic check, about two seconds after the last
+     * heartbeat, the leader can abort the transaction.
      */
     private static final long PROBE_AFTER_MILLIS = 1_750;
 
@@ -55,8 +59,9 @@ public final class Liveness {
     private static final int PROBE_DURATIONS = 4;
 
     /**
-     * How long a transaction with a live coordinator may block other requests before it is aborted. The value is chosen
-     * so that the blocked requests wait for less than two seconds in total.
+     * How long a transaction may block other requests before it is aborted, even if its coordinator is still alive. The
+     * abort takes time too. The value is chosen so that the blocked requests wait for less than two seconds in total,
+     * including the abort.
      */
     private static final long MAX_BLOCKING_MILLIS = 950;
 
@@ -98,9 +103,10 @@ public final class Liveness {
     /**
      * Creates the tracker for a committed transaction, in the shard that recorded the commit.
      *
-     * <p>If heartbeats stop, this shard's leader finishes the transaction without first checking whether the heartbeats
-     * are merely delayed. That is harmless, because the transaction has already committed. The leaders of the
-     * transaction's other shards do make that check, so this leader acts before them.
+     * <p>If the transaction's heartbeats stop, this shard's leader finishes the transaction without checking whether
+     * the heartbeats are merely delayed. Skipping the check is harmless, because the transaction has already committed.
+     * The leaders of the transaction's other shards first check for delayed heartbeats, so this leader acts before
+     * them.
      */
     static Liveness ofCommit(long committedMillis) {
         return new Liveness(true, committedMillis);
@@ -182,8 +188,9 @@ public final class Liveness {
     }
 
     /**
-     * Records that the leader's attempt to commit or abort the transaction has ended, or that its empty log entry
-     * (probe) has failed. If the work is unfinished, a later {@link #check} starts it again.
+     * Records that the leader has stopped working on the transaction. Either an attempt to commit or abort the
+     * transaction has ended, or a probe has failed. A probe is an empty log entry that tests for delayed heartbeats. If
+     * the work is unfinished, a later {@link #check} restarts the work.
      */
     public void workEnded() {
         working = false;

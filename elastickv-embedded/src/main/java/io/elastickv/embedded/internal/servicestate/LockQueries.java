@@ -13,8 +13,8 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Answers the queries about the holders and waiters of locks. The answers include both the lock requests that belong to
- * sessions and the requests of cluster version 2, which have separate leases.
+ * Answers the queries about the holders and waiters of locks. The answers cover two kinds of lock requests. Some
+ * requests belong to a session. Others were made under cluster version 2, and have leases of their own.
  */
 record LockQueries(SystemEntries entries, Locks locks) {
     private static final byte[] NOTHING = {};

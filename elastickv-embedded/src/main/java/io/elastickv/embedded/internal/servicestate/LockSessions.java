@@ -17,9 +17,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the lock sessions of a shard and their tickets (lock requests), indexed by session. For each slot in which a
- * session has tickets, the shard keeps one record with the session's lease. The record is removed with the last ticket
- * in that slot.
+ * Stores a shard's lock requests (tickets), indexed by the lock session that made each request.
+ *
+ * <p>A session's lease is stored in a separate record. The shard keeps one such record in each slot in which the
+ * session has lock requests. When the session's last request in a slot is removed, the record in that slot is removed
+ * too.
  */
 final class LockSessions {
     private record Position(long version, long ticket) implements Comparable<Position> {

@@ -22,12 +22,13 @@ import java.util.stream.Collectors;
 /**
  * Grants the locks and semaphores of a shard in the order of arrival.
  *
- * <p>A lock can have two kinds of requests. Requests of cluster version 2 are in the lock's {@link TicketQueue}, and
- * requests that belong to sessions are in the lock's {@link LockQueue}. Both kinds take their fencing tokens from the
- * {@link TicketQueue}.
+ * <p>A lock keeps two kinds of requests in separate queues. The lock's {@link TicketQueue} holds the older kind, which
+ * cluster version 2 uses. The lock's {@link LockQueue} holds the newer kind, which belongs to a lock session. Both
+ * kinds take their fencing tokens from the {@link TicketQueue}.
  *
- * <p>Once a lock has a request that belongs to a session, the lock refuses new requests of cluster version 2. Any
- * version 2 request therefore arrived earlier than all session requests, and is ahead of them in the queue.
+ * <p>Lock requests in the format of cluster version 2 have no session. Once a lock has a request with a session, the
+ * lock refuses new version 2 requests. All of its version 2 requests therefore arrived before its session requests, and
+ * are ahead of them in the queue.
  */
 final class Locks {
     /** The maximum number of session tickets that hold or wait for one lock. */
@@ -42,8 +43,9 @@ final class Locks {
     final NavigableMap<Name, LockQueue> queues = new ConcurrentSkipListMap<>();
 
     /**
-     * For each lock whose waiters are queued behind requests of cluster version 2, the time at which the first of those
-     * requests expires. The lock is checked again at that time, because a waiter may then get its turn.
+     * The time at which to check each lock again. A lock is listed if its waiters are queued behind old-style lock
+     * requests (those of cluster version 2). The time is the earliest expiry of these old-style requests, because a
+     * waiter may then get its turn.
      */
     private final NavigableMap<Name, Long> recheckAtMillis = new TreeMap<>();
 
@@ -76,9 +78,9 @@ final class Locks {
         grant(queue);
         TicketQueue old = load(command.name());
         long oldPermits = occupiedPermits(queue.name, old);
-        // A former holder's permits can stay occupied until a transaction that relies on them has finished. That
-        // normally takes only a moment, so count those permits as free here. A request for them is then queued instead
-        // of refused, even if the request does not want to wait.
+        // A client may no longer hold its permits while an unfinished transaction still relies on them. The permits
+        // stay occupied until that transaction finishes, normally only a moment later, so count them as free here. A
+        // request for these permits is then queued instead of refused, even if the caller asked not to wait.
         boolean free =
                 queue.waiters.isEmpty() && oldPermits + queue.heldPermits() + request.permits() <= request.capacity();
         long refusal = refusal(queue, old, request, free || command.waits());
@@ -168,8 +170,8 @@ final class Locks {
     }
 
     /**
-     * Frees the permits that former holders still occupy, and grants the permits to waiters. A former holder's permits
-     * are freed only if no prepared transaction relies on that holder's fencing token any more.
+     * Frees the permits that former holders of the lock {@code name} still occupy, and grants them to waiters. A permit
+     * stays occupied as long as a prepared (not yet committed) transaction relies on the former holder's fencing token.
      */
     void settle(byte[] name) {
         LockQueue queue = queues.get(Name.of(name));
@@ -191,8 +193,9 @@ final class Locks {
     }
 
     /**
-     * Reports the slots in which a waiter may now get its lock, because a request ahead of the waiter has expired. Only
-     * expired requests of cluster version 2 are detected here, and only waiters that belong to a session.
+     * Reports the slots in which a waiter may now get its lock, because a request ahead of the waiter has expired. This
+     * method covers only one case: the waiter belongs to a lock session, and the expired request is in the format of
+     * cluster version 2.
      */
     void findUnsettled(long clockMillis, IntConsumer slots) {
         recheckAtMillis.forEach((name, millis) -> {

@@ -25,9 +25,9 @@ final class PendingChanges {
 
     private record Pending(History history, KeyChange change) {
         /**
-         * Returns the key by which the changes of one command are sorted. For a history that stores changes in blocks,
-         * the key is the change's position, because a block needs its changes in that order. For any other history, the
-         * key is a constant, so that the changes keep their original order, as in cluster version 2.
+         * Returns the sort key that orders the changes of one command. If the watch history stores changes in blocks,
+         * the sort key is the change's position, because a block needs its changes ordered by position. For any other
+         * history, the sort key is a constant, so that the changes keep their original order, as in cluster version 2.
          */
         ChangePosition order() {
             return history.usesBlocks ? change.position() : ChangePosition.NOW;
@@ -49,8 +49,9 @@ final class PendingChanges {
     }
 
     /**
-     * Adds a change, with the key's previous value, for the given histories. If the command's previous values together
-     * would then exceed {@link #MAX_PREVIOUS_BYTES}, the histories are marked as incomplete instead.
+     * Adds a change, including the key's previous value, for the given watch histories. One command may collect at most
+     * {@link #MAX_PREVIOUS_BYTES} of previous values. If the change would exceed that limit, the change is not added,
+     * and the histories are marked as incomplete.
      */
     void addWithPrevious(List<History> histories, KeyChange change) {
         byte[] previous = change.previous();
@@ -69,9 +70,9 @@ final class PendingChanges {
     }
 
     /**
-     * Hands over the pending changes and clears this object. If a history has missed one of the command's changes, the
-     * history is passed to {@code restart}. The changes for all other histories are passed to {@code append}, before
-     * any call of {@code restart}.
+     * Passes the current command's changes to {@code append}, and clears this object. A watch history that could not
+     * record one of the command's changes gets none of them. Each such history is passed to {@code restart} instead,
+     * after all calls of {@code append}.
      */
     void drain(BiConsumer<History, KeyChange> append, Consumer<History> restart) {
         if (changes.size() > 1) {

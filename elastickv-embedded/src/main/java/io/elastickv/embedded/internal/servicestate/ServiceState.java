@@ -94,8 +94,8 @@ public final class ServiceState {
     }
 
     /**
-     * Writes the state that is only on the heap to the store. Must be called between commands, before the store is
-     * captured or a new state is read from the store.
+     * Writes any data that exists only on the heap to the store. Call this method between commands, before taking a
+     * snapshot of the store or creating a new {@code ServiceState} from the store.
      */
     public void flush() {
         try {

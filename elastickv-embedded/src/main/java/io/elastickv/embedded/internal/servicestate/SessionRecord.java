@@ -74,13 +74,15 @@ final class SessionRecord implements Writable {
      * Returns whether the lease has expired and the leader should now propose to end the session in this slot. To limit
      * repeated proposals, the method returns true at most once per second.
      *
-     * <p>A replica normally times a lease from the moment at which it sees the renewal. After a restart, the replica
-     * sees old renewals again, which would give each lease its full duration once more. To avoid that, the replica also
-     * ends such a lease when the renewal's timestamp shows that the lease has run out.
+     * <p>A replica normally counts a lease's duration from the moment at which the replica sees the lease's renewal.
+     * After a restart, the replica sees old renewals again, so each lease would get its full duration once more. For a
+     * renewal that is seen late, the replica therefore also checks the renewal's timestamp. If the lease has run out by
+     * that timestamp, the replica ends the lease.
      *
-     * <p>If the clocks have just jumped ahead, even a fresh renewal has a timestamp that looks old. The replica
-     * therefore ends a lease by its timestamp only after {@link #CLOCK_MARGIN_MILLIS} have passed without a further
-     * renewal. That wait is measured with the replica's monotonic clock.
+     * <p>A replica can end a lease because the timestamp of the last renewal is too old. However, just after the clocks
+     * have jumped ahead, even a fresh timestamp looks old. The replica therefore first waits until
+     * {@link #CLOCK_MARGIN_MILLIS} have passed without a further renewal. That wait is measured with the replica's
+     * monotonic clock.
      */
     boolean takeIfDue(long nowNanos, long clockMillis) {
         boolean overByClock = seenLate

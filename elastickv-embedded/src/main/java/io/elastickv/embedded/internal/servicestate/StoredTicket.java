@@ -34,8 +34,8 @@ record StoredTicket(long session, Ticket request, byte[] name, State state, long
         /** Ended by someone other than the owner. The ticket remains until the owner has been notified. */
         REVOKED,
         /**
-         * The holder has given up or lost the lock, but the permits cannot go to a waiter yet. A prepared transaction
-         * still relies on this ticket's fencing token. The permits are freed when that transaction finishes.
+         * The holder has given up or lost the lock, but a prepared transaction still relies on the holder's fencing
+         * token. The holder's permits (its share of the lock) cannot go to a waiter until that transaction finishes.
          */
         DRAINING,
         /** Owns an ephemeral value. */
@@ -51,8 +51,9 @@ record StoredTicket(long session, Ticket request, byte[] name, State state, long
         }
 
         /**
-         * Returns whether a ticket in this state is still part of its session. A {@code DRAINING} or {@code ORPHANED}
-         * ticket is not: the ticket has ended, and its entry may outlive the session.
+         * Returns whether a ticket in this state still belongs to its session. (A ticket is a lock request or the
+         * ownership of an ephemeral entry.) A {@code DRAINING} or {@code ORPHANED} ticket does not: it has ended, but
+         * may stay stored longer than the session.
          */
         boolean belongsToSession() {
             return this != DRAINING && this != ORPHANED;
@@ -71,9 +72,10 @@ record StoredTicket(long session, Ticket request, byte[] name, State state, long
      * Returns the key under which this ticket is stored. The key's last byte encodes {@link State#belongsToSession}, so
      * one ticket can have two entries at once.
      *
-     * <p>Two entries are needed if a lock is taken from its holder by force while a prepared transaction relies on the
-     * lock. The {@code REVOKED} entry tells the holder that the lock is lost. The {@code DRAINING} entry keeps the
-     * permits occupied until the transaction has finished.
+     * <p>A ticket (a request for a lock) needs two entries if the lock is taken from its holder by force while a
+     * prepared transaction relies on the lock. The {@code REVOKED} entry tells the holder that the lock is lost. The
+     * {@code DRAINING} entry keeps the holder's permits from being granted to others until the transaction has
+     * finished.
      */
     byte[] key() {
         ByteBuffer id = ByteBuffer.allocate(2 * Long.BYTES + 1).putLong(session).putLong(id());

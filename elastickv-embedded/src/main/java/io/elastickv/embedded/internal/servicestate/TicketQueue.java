@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The stored entry of a lock. The entry holds the lock's last fencing token and the lock's requests (tickets) of
- * cluster version 2, with the holders before the waiters. Each of these requests has a separate lease, whose expiry is
- * judged by the timestamps in the shard's log.
+ * The stored state of a lock: its last fencing token and a queue of tickets. A ticket is a lock request in the form
+ * that cluster version 2 uses. The tickets that hold the lock come before the tickets that wait. Each ticket has its
+ * own lease. The timestamps in the shard's log decide when a lease expires.
  */
 final class TicketQueue implements Writable {
     /**
@@ -137,8 +137,8 @@ final class TicketQueue implements Writable {
      *
      * <ul>
      *   <li>All leases in the entry ended at least {@link #ABANDONED_MILLIS} ago.
-     *   <li>The entry's last fencing token need not be remembered any more. New tokens are computed from the current
-     *       time, so the time must be late enough to give a larger token.
+     *   <li>The entry's last fencing token is no longer needed. New tokens are computed from the current time, and that
+     *       time is late enough to give a token larger than the entry's last token.
      * </ul>
      */
     private long obsoleteAtMillis() {

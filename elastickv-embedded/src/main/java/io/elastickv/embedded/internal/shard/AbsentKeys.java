@@ -45,8 +45,9 @@ final class AbsentKeys {
     private final Map<Long, Followed> followed = new LinkedHashMap<>(16, 0.75f, true);
 
     /**
-     * For each hash bucket, the version at which any key in the bucket was last removed. For a key that is not tracked
-     * individually yet, this version serves as a safe estimate of the key's last removal.
+     * Keys are hashed into buckets, and this array holds the version of the latest key removal in each bucket. If a key
+     * is not tracked individually yet, its bucket's version serves as an estimate of the key's last removal. The
+     * estimate may be too late, but never too early.
      */
     private final long[] lastRemoval = new long[BUCKETS];
 

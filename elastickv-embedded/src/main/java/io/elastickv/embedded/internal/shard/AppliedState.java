@@ -18,8 +18,9 @@ final class AppliedState {
     /**
      * The offset in the formula: version of a write = log index + offset.
      *
-     * <p>A key that moved here from another shard may have a version above this shard's log index. The offset is large
-     * enough that the next write still raises that key's version.
+     * <p>A key that moved here from another shard may have a version above this shard's log index. A write's version is
+     * its log index plus this offset. The offset is large enough that the next write still raises the moved key's
+     * version.
      */
     final long versionOffset;
 
@@ -38,8 +39,8 @@ final class AppliedState {
     private volatile @Nullable PartialCopy copy;
 
     /**
-     * Whether this state has started a journal of recent changes in the store. The store may still hold the journal of
-     * an earlier state, which this state must not use.
+     * Whether this {@code AppliedState} has started its own journal of the store's recent changes. The store may still
+     * hold a journal from an earlier {@code AppliedState}, and this instance must not use that journal.
      */
     private boolean journalStarted;
 

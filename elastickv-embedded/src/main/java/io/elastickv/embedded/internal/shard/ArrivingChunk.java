@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts received so far of a merge chunk, which is the data of some slots that move to this shard in a merge. A
+ * Buffers a chunk that has arrived only in part. A chunk is the data of some slots that a merge moves to this shard. A
  * chunk arrives in parts if it is too large for one log entry. The parts are buffered until the last part arrives, so
  * that readers never see a partial chunk. Immutable.
  *

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * its reads are still valid, without repeating the reads. The journal starts when a transaction first reads from the
  * replica, and is dropped after transactions have stopped reading.
  *
- * <p>The journal has a bounded size and is not replicated. The journal never misses a change, but may report a change
- * that did not happen. A false report only costs the transaction another request. Only the apply thread may use the
- * journal.
+ * <p>The journal of recently changed keys has a bounded size and is not replicated. The journal never misses a change,
+ * but may report a change that did not happen. A transaction that gets a false report while checking its reads only
+ * needs one more request. Only the thread that applies log entries may use the journal.
  */
 final class ChangeJournal {
 
@@ -73,8 +73,8 @@ final class ChangeJournal {
     }
 
     /**
-     * Records a write lock on a key as if the key had changed. The transaction that holds the lock may commit in
-     * another shard before the write is applied in this shard.
+     * Records a key as changed as soon as a transaction locks the key for writing. Recording only the write would be
+     * too late: the transaction may commit in another shard before this shard applies the write.
      */
     void locked(byte[] key) {
         append(Found.fingerprint(KeySlot.of(key), key));

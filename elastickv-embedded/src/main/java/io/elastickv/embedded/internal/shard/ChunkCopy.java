@@ -129,8 +129,8 @@ public final class ChunkCopy implements AutoCloseable {
     public CopyPart next() {
         Part part = new Part();
         part.addRemovedRanges();
-        // A part holds both changed keys and entries that have not been read yet. Alternate which kind goes first, so
-        // that neither kind can fill every part and starve the other.
+        // Each part of the copy can hold keys that changed after being read, and entries that have not been read yet.
+        // Alternate which kind is added first, so that neither kind can fill every part and starve the other.
         if (parts % 2 == 0) {
             part.addUnreadEntries();
         }
@@ -169,8 +169,9 @@ public final class ChunkCopy implements AutoCloseable {
         }
 
         /**
-         * Adds the deleted key ranges to this part. Must be called before any key is read for the part. The target
-         * shard applies the deletions first, so a key that was read before its deletion would reappear there.
+         * Adds the deleted key ranges to this part of the copy. Must be called before any key is read for the part. The
+         * target shard applies a part's deletions first, and then stores the part's keys. A key that was read before
+         * its deletion would therefore reappear in the target shard.
          */
         void addRemovedRanges() {
             RemovedRange range;

@@ -21,8 +21,8 @@ import java.util.Set;
  *
  * <ul>
  *   <li>A shared lock needs to know when the data that was read expires.
- *   <li>A put may ask to keep the key's current expiry. If a restore from a backup has to apply that put, the restore
- *       needs the expiry as a concrete time.
+ *   <li>A put in the transaction may ask to keep the key's current expiry. If the put is later applied while a backup
+ *       is being restored, that expiry must be known as a concrete time.
  * </ul>
  */
 final class IntentBatch {

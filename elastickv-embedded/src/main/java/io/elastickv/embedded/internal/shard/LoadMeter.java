@@ -37,8 +37,9 @@ public final class LoadMeter {
      * The measured time of one command is capped at this value plus {@link #MAX_NANOS_PER_BYTE} for each byte of the
      * command. The cap is several times the typical time, so a longer measurement means that the thread was preempted.
      *
-     * <p>On a busy machine, a preemption lasts for milliseconds. Without a cap on the measured time, the shard would
-     * look much busier than it is, and the cluster would move the shard needlessly.
+     * <p>On a busy machine, a thread may be preempted for milliseconds while a command is being timed. Without a cap on
+     * the measured time, that pause would count as the shard's work. The shard would look much busier than it is, and
+     * the cluster would move it needlessly.
      */
     private static final long MAX_NANOS = 10_000;
 
@@ -229,9 +230,9 @@ public final class LoadMeter {
             most = inWindow[i] > inWindow[most] ? i : most;
         }
         int slot = present.first + most;
-        // A slot has just begun to carry more than half of the load, and its keys have not been counted yet. Report no
-        // per-slot rates for now, so that the load balancer waits. The balancer moves such a slot into its own shard
-        // only if the load comes from several keys. To decide that, the balancer needs the counts per key.
+        // Report no per-slot rates yet if a slot has just begun to carry more than half of the load and its keys have
+        // not been counted. Without the rates, the load balancer waits. The balancer needs the counts per key, because
+        // it moves such a slot into its own shard only if the load comes from several keys.
         boolean keysUnknown = inWindow[most] > total / 2
                 && next != null
                 && next.watches(slot)

@@ -121,8 +121,8 @@ final class MapRangeQueries {
     /**
      * The candidates for the page's next key: one key from each slot, sorted in the order of the page.
      *
-     * <p>If there are more candidates than the page can use, the last candidate is dropped. The page must then end
-     * before the dropped key, so that the key is not skipped.
+     * <p>If there are more candidate keys than the page can use, the candidate that sorts last is dropped. The page
+     * must then contain only keys that sort before the dropped key. Otherwise, paging would skip the dropped key.
      */
     private final class Heads {
         private final RangeQuery.MapPage query;

@@ -59,8 +59,8 @@ final class QueryExecutor {
             return new QueryResult.Blocked(blocker);
         }
         QueryResult result = answer(query, readTimeMillis, true);
-        // Check the locks again if the log time has advanced during the read. A shared lock blocks readers once the
-        // locked key has expired, which may have happened just now.
+        // A shared lock on a key starts to block readers when the key expires. If the latest timestamp in the shard's
+        // log has advanced during the read, a locked key may just have expired. In that case, check the locks again.
         long logMillis = store.logTimeMillis();
         blocker = logMillis > checkedMillis ? blocker(query, logMillis) : null;
         return blocker == null ? result : new QueryResult.Blocked(blocker);
@@ -228,9 +228,9 @@ final class QueryExecutor {
     /**
      * Appends the value to {@code values}, or appends null if the value is absent or has expired.
      *
-     * @return normally {@link #NO_TIME}. If the value has expired by the clock ({@code readTimeMillis}) but not by the
-     *     log's latest timestamp ({@code logTimeMillis}), the result is the value's expiry time. The log must then
-     *     advance to that time.
+     * @return the time to which the log must advance, or normally {@link #NO_TIME}. The log must advance if the value
+     *     has expired by the clock ({@code readTimeMillis}) but not yet by the log's latest timestamp
+     *     ({@code logTimeMillis}). In that case, the result is the value's expiry time.
      */
     private static long add(
             @Nullable StoredValue value, long logTimeMillis, long readTimeMillis, List<@Nullable StoredValue> values) {

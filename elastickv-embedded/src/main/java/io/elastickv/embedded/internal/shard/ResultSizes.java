@@ -29,8 +29,9 @@ final class ResultSizes {
     private ResultSizes() {}
 
     /**
-     * Returns the bytes that the result counts toward a shard's limit on retained values, calculated as in the first
-     * release (see {@link SessionLimits#FIRST}). Returns 0 if the result carries no values.
+     * Returns the size in bytes of the values in {@code result}, or 0 if there are none. The size counts toward a
+     * shard's limit on retained values. It is calculated as in Elastickv's first release (see
+     * {@link SessionLimits#FIRST}).
      */
     static int ofValues(CommandResult result) {
         if (result instanceof Written written) {

@@ -11,12 +11,13 @@ import io.elastickv.embedded.internal.command.Command;
  * @param idleMillis the idle time, measured in log time, after which a session is closed
  * @param maxResultsPerSession the number of consecutive sequence numbers for which a session keeps results. When a
  *     newer command exceeds this window, the oldest results are discarded.
- * @param maxPayloadBytes the maximum total size of the keys' previous values that the results of all sessions contain.
- *     Above this size, the oldest results with values are discarded, but at least one is kept.
+ * @param maxPayloadBytes the maximum total size of the values in the retained results of all sessions. A command's
+ *     result may contain a key's previous value. Above this size, the oldest results that contain values are discarded,
+ *     but at least one such result is kept.
  * @param maxHeapBytes the maximum heap size of all sessions, or 0 for no limit. Above this size, the results of the
- *     least recently used sessions are discarded. Keys' values inside the results do not count here, because
- *     {@code maxPayloadBytes} limits them. If this limit is not 0, {@code maxPayloadBytes} also counts the object
- *     overhead of those values.
+ *     least recently used sessions are discarded. A result may contain a key's previous value. Such values count toward
+ *     {@code maxPayloadBytes} instead of this limit. Unless {@code maxHeapBytes} is 0, the values' object overhead
+ *     counts toward {@code maxPayloadBytes} too.
  */
 public record SessionLimits(
         int maxSessions, long idleMillis, int maxResultsPerSession, long maxPayloadBytes, long maxHeapBytes) {

@@ -136,10 +136,9 @@ final class SessionStore {
     }
 
     /**
-     * Limits the memory of the stored values, such as a key's previous value, in the command results that are kept for
-     * retries. The method replaces the results that contain values with the placeholder {@code instead}, oldest first.
-     * The method stops when the remaining values take at most {@code maxBytes}. The newest result with values is always
-     * kept.
+     * Limits the memory taken by the command results that are kept for retries. Some results contain values, such as a
+     * key's previous value. The method replaces those results with the placeholder {@code instead}, oldest first, until
+     * the remaining values take at most {@code maxBytes}. The newest result that contains values is always kept.
      */
     void replaceValues(long maxBytes, CommandResult instead) {
         while (values.bytes() > maxBytes && values.size() > 1) {
@@ -192,8 +191,8 @@ final class SessionStore {
      * Records that another shard has closed a client session, for example a shard that is being merged into this shard.
      * Raises {@link #lastClosedMillis} to at least {@code lastUseMillis}.
      *
-     * <p>{@code lastClosedMillis} is the latest time at which any closed session was used. The shard needs that time to
-     * tell a delayed command of a closed session from the first command of a new session.
+     * <p>That field holds the latest time at which any closed session was used. The shard needs that time to tell a
+     * delayed command of a closed session from the first command of a new session.
      */
     void closedElsewhere(long lastUseMillis) {
         lastClosedMillis = Math.max(lastClosedMillis, lastUseMillis);
@@ -244,9 +243,10 @@ final class SessionStore {
     SessionStore copy() {
         List<Captured> all = capture();
         SessionStore copy = new SessionStore();
-        // The two stores now share their result objects, so each store must copy such an object before modifying it. A
-        // store copies every object that is from an earlier "period" than the store's own, and capture() has just begun
-        // a new period. Put the new store in the same period, so that it copies the shared objects too.
+        // The original store and the new store share their result objects, so neither may modify those objects in
+        // place. To detect sharing, stores and objects carry a counter, the "period". Before modifying an object from
+        // an earlier period, a store clones the object. capture() has just advanced this store's period. Give the new
+        // store the same period, so that it also clones the shared objects.
         copy.period = period;
         Map<Long, Session> byId = new HashMap<>();
         for (Captured captured : all) {

@@ -19,12 +19,13 @@ import org.jspecify.annotations.Nullable;
  * of the old owner's sessions. A client may open a session at the old owner just after that copy, and then be
  * redirected here. This shard adds the session when its first command arrives (ADR 0014).
  *
- * <p>A session can also be unknown because it was closed, here or at a slot's previous owner. Its results are then
- * gone, so accepting the session again could apply a retried command twice.
+ * <p>A shard may also not know a session because the session was closed, by this shard or by a slot's previous owner.
+ * The results of a closed session are gone. If the shard accepted the session again, a retried command could be applied
+ * twice.
  *
- * <p>To tell new sessions from closed sessions, the shard remembers the latest time at which any closed session was
- * used. An unknown session that was opened after that time cannot be a closed session. The shard accepts only such
- * unknown sessions.
+ * <p>A session that the shard does not know may be new, or may have been closed. To tell the two apart, the shard
+ * remembers when a session that is now closed was last used, taking the latest such time. The shard accepts an unknown
+ * session only if it was opened after that time, which proves that it is new.
  *
  * <p>Every replica discards the same sessions and results at the same log position. Used on the apply thread only.
  */
@@ -234,8 +235,8 @@ final class SessionTable {
      * <p>Suppose that shard A knows a session and shard B does not. The merge decides as follows:
      *
      * <ul>
-     *   <li>Normally every session that B has closed has been idle for longer than the idle timeout. B then cannot have
-     *       closed a session that is still in use, so the session stays open.
+     *   <li>Normally, shard B has closed only sessions that were idle for longer than the idle timeout. A session that
+     *       is still in use cannot be among them, so the merge keeps shard A's session open.
      *   <li>If B has closed any session that was used more recently, B may have closed this session too. The merge then
      *       closes the session.
      * </ul>

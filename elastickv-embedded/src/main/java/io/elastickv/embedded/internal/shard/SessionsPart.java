@@ -45,8 +45,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>those sessions, each preceded by its length.
  * </ul>
  *
- * <p>The sessions follow, least recently used first. One special session with the ID 0 stands for all closed sessions,
- * and only its time of last use is meaningful. Each session consists of:
+ * <p>Next, the file lists the shard's client sessions, least recently used first. A special session with the ID 0
+ * represents all closed sessions. In that special session, only the time of last use is meaningful. Each session
+ * consists of:
  *
  * <ul>
  *   <li>the session's ID and its time of last use;
@@ -59,8 +60,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>the result's sequence number, relative to the session's lowest retained sequence number;
- *   <li>a number that is 0 if the result contains no values from the store. For the results that contain values, the
- *       number is positive and gives their order in the log;
+ *   <li>an order number. Results that contain values from the store have positive numbers, which give the order of
+ *       those results in the log. All other results have the number 0;
  *   <li>the length of the result's {@link ResultCodec} encoding, followed by the encoding.
  * </ul>
  */

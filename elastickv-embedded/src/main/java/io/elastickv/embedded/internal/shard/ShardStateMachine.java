@@ -78,8 +78,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      * Creates a state machine to which no entry has been applied.
      *
      * @param shardId the ID of the shard
-     * @param epoch the version of the shard's slot assignment, which grows whenever the shard's slots change. The shard
-     *     includes the epoch in its answer to a request for a slot of another shard.
+     * @param epoch the version of the shard's slot assignment, which grows whenever the shard's slots change. If the
+     *     shard receives a request for a slot that belongs to another shard, the answer includes this version.
      * @param owned the slots of the shard
      * @param store an empty store. The state machine takes ownership of the store and is responsible for closing the
      *     store.
@@ -400,8 +400,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      * for client sessions, and closes the sessions that have been idle for too long. Must be called on the apply
      * thread.
      *
-     * <p>The result is true if the log has not set exactly these {@code limits} yet. The result is also true if an open
-     * session has been idle for too long.
+     * <p>Returns true if the shard's log has not yet set the session limits to exactly {@code limits}. Also returns
+     * true if an open client session has been idle for too long.
      */
     public boolean wantsLimits(SessionLimits limits, long nowMillis) {
         SessionTable sessions = state.sessions;
@@ -435,9 +435,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     public @Nullable MergeChunk readGiven(long epoch, List<MergeChunk.Session> sessions) {
         AppliedState present = state;
         GivenChunk given = present.given;
-        // Send the shard's current log time instead of the time at which the slots were handed over. The shard may have
-        // closed sessions since the handover. The receiving shard needs a time that is not older than the list of
-        // sessions.
+        // The data includes a list of client sessions and a timestamp. The receiving shard needs a timestamp that is
+        // not older than the list. This shard may have closed sessions since it handed the slots over, so send its
+        // current log time instead of the time of the handover.
         return given == null || given.slots().epoch() != epoch
                 ? null
                 : given.read(present.store.logTimeMillis(), sessions);
@@ -447,8 +447,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      * Finds the longest range of slots that starts at the shard's lowest slot and holds at most {@code maxBytes} bytes
      * and {@code maxEntries} entries. Returns the number of the range's last slot.
      *
-     * <p>If the shard owns no slots, the result is -1. If the lowest slot alone exceeds a limit, the result is that
-     * slot's number minus one. This method reads counters instead of entries, and may be called from any thread.
+     * <p>If the shard owns no slots, this method returns -1. If the shard's lowest slot alone exceeds {@code maxBytes}
+     * or {@code maxEntries}, the method returns that slot's number minus one. The method reads counters instead of
+     * entries, and may be called from any thread.
      */
     public int measure(long maxBytes, long maxEntries) {
         return read(present -> present.owned.isEmpty()
@@ -512,9 +513,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         while (true) {
             AppliedState before = state;
             QueryResult result = read(present -> RangeQueries.answer(present, query, readTimeMillis, meter));
-            // If the state was replaced during a query in one slot, repeat the query. Both states can use the same
-            // store, but each has its own locks. The query may have read new data from the store and missed a lock that
-            // only the new state has.
+            // If the shard's state object was replaced while a single-slot query ran, repeat the query. The old and the
+            // new state can share a store, but each has its own locks. The query may thus have read new data from the
+            // store but missed a lock that only the new state has.
             if (before == state || !(query instanceof RangeQuery.InSlot)) {
                 return result;
             }
@@ -543,8 +544,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
 
     /**
      * Answers a read that does not need to be linearizable. A key that has expired by {@code clockMillis} is reported
-     * as absent. Unlike {@link #query}, this method never returns {@link QueryResult.NeedsTime}, even if the timestamps
-     * in the log have not reached the key's expiry time yet.
+     * as absent, even if the log's timestamps have not reached the key's expiry time yet. Unlike {@link #query}, this
+     * method never returns {@link QueryResult.NeedsTime}, which asks the caller to advance the log's time first.
      *
      * @param clockMillis the clock of the answering node
      */

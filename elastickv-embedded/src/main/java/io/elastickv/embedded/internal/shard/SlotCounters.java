@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
  * Counts the reads and writes of each slot in a range. The counts only grow. The thread that applies the shard's
  * commands (the apply thread) counts in its own arrays without atomic instructions.
  *
- * <p>All other threads count their reads in a few shared arrays, called stripes. A thread's ID selects its stripe, so
- * two threads that read the same slot rarely contend for a cache line. A stripe is allocated on first use, because most
- * shards count reads only on the apply thread.
+ * <p>Threads other than the shard's apply thread count their reads in a few shared arrays, called stripes. A thread's
+ * ID selects its stripe, so two threads that read the same slot rarely contend for a cache line. Most shards count
+ * reads only on the apply thread, so a stripe is not allocated until it is first used.
  *
  * <p>A shard split copies thousands of counters while requests wait. Splits are rare, so the JIT has probably not
  * compiled that code, and a loop would be slow. The counters are therefore copied with bulk array copies.
@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 final class SlotCounters {
 
     /**
-     * The number of counter arrays that the threads other than the apply thread share. It grows with the number of
-     * processors, but only up to 8, because contention is then already rare.
+     * The number of counter arrays (stripes) that are shared by all threads except the thread that applies commands.
+     * The number grows with the processor count, but only up to 8, because contention is already rare with 8 arrays.
      */
     private static final int STRIPES =
             Integer.highestOneBit(Math.min(8, Math.max(2, Runtime.getRuntime().availableProcessors())));

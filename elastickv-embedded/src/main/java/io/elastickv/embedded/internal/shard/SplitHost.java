@@ -27,8 +27,9 @@ public interface SplitHost {
      * <p>Key versions and session IDs are derived from log indexes. In the child, they therefore continue to grow from
      * the parent's values.
      *
-     * <p>The implementation owns the child and must close it. After this method returns, another thread may apply
-     * entries to the child, provided that the child is safely published to that thread.
+     * <p>The implementation owns {@code child}, the new shard's state machine, and must close it. After this method
+     * returns, another thread may apply entries to {@code child}, provided that {@code child} is safely published to
+     * that thread.
      *
      * <p>The implementation must call {@link ShardStateMachine#childIsSafe} on {@code parent} once this node no longer
      * needs the parent's log to recover the new shard. That is the case when the new shard's first checkpoint is

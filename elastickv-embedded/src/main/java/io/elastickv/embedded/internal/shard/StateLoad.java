@@ -49,9 +49,10 @@ public final class StateLoad implements AutoCloseable {
             CheckpointDirectory directory, CheckpointManifest manifest, SessionLimits limits, ShardStore like) {
         SlotRanges owned = LoadedState.ownedIn(manifest);
         GivenSlots given = manifest.given();
-        // If a merge was copying slots to this shard, the checkpoint also has entries in slots above the shard's own.
-        // How far those slots reach is recorded in the sessions file, which has not been read yet. So let the store
-        // accept all higher slots for now, and reduce its slot range after loading.
+        // If a merge was copying slots to this shard, the checkpoint also has entries for slots above the shard's last
+        // slot. The highest copied slot is not known yet, because it is recorded in the checkpoint's sessions file,
+        // which is read later. So let the store accept all higher slots for now, and reduce its slot range after
+        // loading.
         boolean hasCopy = manifest.sessionsVersion() >= SessionsPart.COPY_VERSION;
         StoreLoader kept = owned.isEmpty()
                 ? like.newLoader(KeySlot.COUNT - 1, KeySlot.COUNT - 1)

@@ -142,8 +142,9 @@ final class TransactionExecutor {
     }
 
     /**
-     * Applies the writes among the steps. Gets are skipped, and writes do not return previous values. Returned values
-     * could exceed the size limit of a result, and the whole batch would then be rejected.
+     * Applies only the writes in {@code steps}, and skips the gets. No write returns its key's previous value, even if
+     * the step asks for it. Those values could make the result exceed its size limit, and the whole batch would then be
+     * rejected.
      */
     private void applyWrites(List<Command.Step> steps, long nowMillis) {
         List<Command.Step> writes = new ArrayList<>(steps.size());

@@ -126,9 +126,9 @@ final class TransactionQueries {
             if (evenExpired == null) {
                 keys.add(new KeyState(null, 0, journal.absentSince(slot, key)));
             } else if (value == null) {
-                // The key has expired. An expiry has no version, so it is unknown since which version the key has been
-                // absent. Report a version that lies in the future, so that the transaction cannot assume that the key
-                // was absent at any earlier time.
+                // The key has expired. An expiry has no version, so the version at which the key disappeared is
+                // unknown. Report the key as absent only from the next version on. The transaction then cannot assume
+                // that the key was absent at any earlier time.
                 keys.add(new KeyState(null, 0, version + 1));
             } else {
                 bytes += value.value().length;

@@ -35,8 +35,8 @@ final class ValueResults {
     }
 
     /**
-     * Adds a result again while the index is being rebuilt. The caller must restore the results in the order in which
-     * they were originally added, and then call {@link #restoreLast}.
+     * Puts a command result back into this index while the index is being rebuilt. The caller must restore all results
+     * in their original order, and then call {@link #restoreLast}.
      */
     void restore(Session session, long sequence, int size) {
         values.put(new Key(session.id, sequence), new Value(session, sequence, size));

@@ -101,8 +101,9 @@ final class ChannelStack {
         // yet. That is normal, so do not log when they are discarded.
         nakack.useMcastXmit(false).setXmitInterval(500).logDiscardMessages(false);
         UNICAST3 unicast = new UNICAST3();
-        // Stop retransmitting to a member that has left before JGroups forgets the member's address. Otherwise the
-        // retransmissions would continue for minutes, and each would log a warning about an unknown address.
+        // After a member has left, JGroups eventually forgets the member's address. Stop retransmitting to the member
+        // before then. Otherwise the retransmissions would continue for minutes, and each would log a warning about an
+        // unknown address.
         unicast.setXmitInterval(500).setConnCloseTimeout(timeouts.heartbeatTimeoutMillis());
         STABLE stable = new STABLE().setDesiredAverageGossip(50_000).setMaxBytes(4 << 20);
         GMS gms = new GMS()
@@ -173,8 +174,9 @@ final class ChannelStack {
     static final class Seeds extends TCPPING {
         private static final long CHECK_MILLIS = 5;
         /**
-         * How many more times the search for members checks for replies after all seeds have replied or are known to be
-         * down. This short wait lets a member that has only just contacted this node reply too.
+         * The number of extra checks for replies at the end of a search for members. The extra checks begin once every
+         * seed has replied or is known to be down. They give a member that has only just contacted this node time to
+         * reply too.
          */
         private static final int EXTRA_CHECKS = 4;
 

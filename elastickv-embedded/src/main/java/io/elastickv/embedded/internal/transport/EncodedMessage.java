@@ -8,8 +8,9 @@ import java.nio.ByteBuffer;
  * <p>A background thread encodes a Raft group's message later if the message is large or is passed to
  * {@link ClusterChannel#sendGroupBulk}. Such a message must therefore be immutable.
  *
- * <p>For all other messages, {@link #size} and {@link #writeTo} are called on the caller's thread, before the send
- * method returns. Those messages may therefore refer to the caller's mutable state, and may be reused afterwards.
+ * <p>Except for a Raft group's large or bulk messages, a message is encoded before the send method returns. The
+ * caller's thread calls {@link #size} and {@link #writeTo}. The message may therefore refer to the caller's mutable
+ * state, and may be reused afterwards.
  *
  * <p>{@link #writeTo} must only copy bytes, because it may run under the lock of the queue of outgoing messages.
  */

@@ -8,9 +8,9 @@ import org.jgroups.logging.Slf4jLogImpl;
 /**
  * Forwards the log output of the bundled JGroups library to SLF4J, and lowers INFO and WARN messages to DEBUG.
  *
- * <p>JGroups' warnings are lowered because they describe conditions that resolve themselves. For example, "no members
- * discovered: creating cluster as coordinator" sounds like a split brain. That message concerns only JGroups' own
- * member list, which does not determine the membership of the Elastickv cluster.
+ * <p>JGroups' warnings are logged at DEBUG level because they describe conditions that resolve themselves. For example,
+ * the warning "no members discovered: creating cluster as coordinator" sounds like a split brain. However, the warning
+ * concerns only JGroups' own member list, which does not determine the members of the Elastickv cluster.
  */
 final class JGroupsLog extends Slf4jLogImpl {
 

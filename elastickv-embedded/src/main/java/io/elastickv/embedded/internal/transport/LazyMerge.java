@@ -13,9 +13,9 @@ import org.jgroups.protocols.MERGE3;
  * A variant of JGroups' MERGE3 protocol that searches less often for other membership views. MERGE3 reunites the
  * separate views that exist after a network partition.
  *
- * <p>In each search for other views, every node sends its membership information to every other node. One search per
- * second would be most of the work of an idle node in a large cluster. This variant therefore skips most searches,
- * unless there is evidence that another view exists.
+ * <p>MERGE3 periodically searches for nodes that have a different JGroups view (member list). In each search, every
+ * node sends its membership information to every other node. In a large cluster, one search per second would cause most
+ * of an idle node's work. This class therefore skips most searches, unless there is evidence that another view exists.
  */
 final class LazyMerge extends MERGE3 {
 
@@ -23,8 +23,9 @@ final class LazyMerge extends MERGE3 {
      * Most periodic searches for other JGroups views (member lists) are skipped. After a sign that another view exists,
      * this many searches in a row run without being skipped.
      *
-     * <p>One search may not be enough. Views are merged by a coordinating node, which periodically looks at the reports
-     * that it has received. A merge succeeds only if all the nodes concerned have reported within the same period.
+     * <p>One search for other views may not be enough to merge the views. In a search, a node reports its membership
+     * information to the other nodes. A coordinating node periodically looks at these reports, and can merge the views
+     * only if all the nodes concerned have reported within the same period.
      */
     private static final int SEARCHES = 3;
 

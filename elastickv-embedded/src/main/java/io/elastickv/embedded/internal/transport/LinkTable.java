@@ -150,10 +150,10 @@ final class LinkTable {
         Link known = byName.get(name);
         Link alive = known != null && known != link && known.reachable ? known : null;
         if (known == link && link.reachable && header.incarnation() < link.incarnation) {
-            // Ignore a delayed frame from before the peer's restart. Such a frame has a lower incarnation, which is a
-            // number that normally grows with each start. If the known process is unreachable, a lower incarnation is
-            // accepted. The peer may have restarted after its clock was set back, and incarnations can come from that
-            // clock.
+            // Ignore a delayed frame from before the peer's restart. Such a frame has a lower incarnation, a number
+            // that normally grows with each start. However, incarnations can come from the clock, so a peer that
+            // restarts after its clock was set back may have a lower one. A lower incarnation is therefore accepted if
+            // the peer's known process is unreachable.
             return Sender.STALE;
         }
         boolean sameProcess = alive != null && header.incarnation() == alive.incarnation;

@@ -280,8 +280,8 @@ final class Outbox {
     }
 
     /**
-     * Removes and returns the next frame of small items, flipped for reading, or returns null if there is none. The
-     * caller should pass the frame to {@link #recycle} after sending it.
+     * Removes and returns the next frame (a batch of small messages), or returns null if there is none. The frame's
+     * buffer is flipped for reading. After sending the frame, the caller should pass it to {@link #recycle}.
      */
     synchronized @Nullable OutFrame takeFrame() {
         OutFrame frame = sealed.poll();
@@ -330,8 +330,9 @@ final class Outbox {
     /**
      * Drops all queued messages. Any thread may call this method.
      *
-     * <p>A dropped message may still reach the peer if another thread is writing it to the network at that moment. Only
-     * the writing thread itself may therefore conclude from the result that a message was not sent.
+     * <p>If another thread is writing a message to the network during this call, the message may reach the peer
+     * although it is reported as dropped. The result therefore proves that a message was not sent only if the caller is
+     * the thread that writes to the network.
      */
     synchronized Dropped dropAll() {
         List<Transfer> lost = new ArrayList<>(transfers);

@@ -20,8 +20,9 @@ import org.slf4j.LoggerFactory;
  * <p>The connection never blocks. If the peer cannot receive more data yet, the frames stay in the send queue for that
  * peer.
  *
- * <p>Both directions carry a sequence of frames, each preceded by its length in four bytes. Large messages and JGroups'
- * own messages use a second connection to the peer instead, the bulk connection, which belongs to JGroups.
+ * <p>The fast connection carries a sequence of frames (batches of small messages) in each direction. Each frame is
+ * preceded by its length in four bytes. Large messages and JGroups' own messages travel over a second connection to the
+ * peer, the bulk connection, which JGroups manages.
  *
  * <p>Unless stated otherwise, the methods must be called on the event loop's thread.
  */

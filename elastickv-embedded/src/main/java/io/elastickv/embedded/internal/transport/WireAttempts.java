@@ -11,9 +11,9 @@ final class WireAttempts {
     private static final long RETRY_NANOS = 10_000_000_000L;
 
     /**
-     * How long this node waits for the peer to open the connection, if the peer is the side that normally connects.
-     * After this time, this node opens the connection itself. The peer may never succeed, because a firewall may allow
-     * connections in only one direction.
+     * The time that this node waits for the peer to open the connection, if the peer is the side that normally
+     * connects. A firewall may allow connections in only one direction, so the peer may never succeed. After this time,
+     * this node therefore opens the connection itself.
      */
     private static final long PEERS_TURN_NANOS = 2_000_000_000L;
 

@@ -66,8 +66,9 @@ class QuiescenceIT {
         if (System.nanoTime() - startNanos < ELECTION.toNanos() / 2) {
             assertContactWithin(idle, replicas);
         } else {
-            // The call was slow, so a follower may have stalled. The leader reports a follower as silent after waiting
-            // half an election timeout for its answer. Ask again until all followers answer in time.
+            // The call to replicas() was slow, so a follower may have stalled. If a follower does not answer within
+            // half an election timeout, the leader reports the follower as silent. Repeat the call until all followers
+            // answer in time.
             await().atMost(PATIENCE).untilAsserted(() -> assertContactWithin(idle, view.replicas(0, PATIENCE)));
         }
     }

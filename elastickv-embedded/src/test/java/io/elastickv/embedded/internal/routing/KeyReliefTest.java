@@ -58,8 +58,8 @@ final class KeyReliefTest {
     @Test
     void aKeyGetsItsPartOfWhatTheLeaderCouldDo() {
         relief.relieve(List.of(HOT), now);
-        // A write costs 10 us + 2 * 5 us of apply time = 20 us. The leader could therefore do 50,000 writes per second,
-        // and the hot key is allowed half of them.
+        // A write is estimated at 20 us: a fixed 10 us, plus twice the measured apply time of 5 us. The leader could
+        // therefore do 50,000 writes per second, and the hot key may use half of that rate.
         assertThat(relief.tokensPerSecond()).isCloseTo(25_000, within(1.0));
         admitted("hot", 100_000);
         assertThat(admitted("hot", 100_000)).isCloseTo(25_000, within(2));

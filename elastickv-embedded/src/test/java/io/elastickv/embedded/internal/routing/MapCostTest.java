@@ -85,9 +85,9 @@ final class MapCostTest {
     }
 
     /**
-     * A leader must accept a request to count a map's entries from a key in the middle of a slot. Such requests occur
-     * during an upgrade. The previous release counts page by page, and a leader of this release may receive the request
-     * for the next page.
+     * Tests that a leader can count a map's entries starting at a key in the middle of a slot. The previous release
+     * counts page by page. During an upgrade, a leader of this release may therefore be asked for the next page, which
+     * can start in the middle of a slot.
      */
     @Test
     void aCountCanContinueInTheMiddleOfASlot() {
@@ -161,14 +161,15 @@ final class MapCostTest {
 
     @Test
     void evictionFindsTheOldestEntriesInAPartitionOutsideTheSampledSlots() {
-        // All {c} keys share one slot near the end of a shard, outside the slots that the eviction samples. Three
-        // quarters of the 20,000 oldest entries go into that slot.
+        // All keys with the hash tag {c} share one slot near the end of a shard's slot range. The eviction does not
+        // sample that slot. Put three quarters of the 20,000 oldest entries into that slot.
         assertThat(KeySlot.of(Bytes.utf8("c"))).isBetween(7_000, 8_191);
         fill(40_000, i -> i < 20_000 && i % 4 > 0 ? "{c}" + i : "k" + i);
 
-        // Eviction estimates a cutoff age from a sample, and removes all older entries. The {c} entries of a batch
-        // share one age, so they are evicted together. The size limit aims the cutoff at the middle of the second
-        // batch, so that a sampling error does not reach the third batch.
+        // Eviction estimates a cutoff age from a sample, and removes all older entries. fill() writes in batches. The
+        // entries with the prefix {c} in one batch share one age, so they are evicted together. The size limit below is
+        // chosen to put the cutoff in the middle of the second batch. Even an inexact estimate then spares the third
+        // batch.
         evictDownTo(39_900);
         assertThat(map.asMap().entrySet())
                 .filteredOn(entry -> KeySlot.of(map.storeKey(entry.getKey())) <= 8_191 && entry.getValue() < 10_000)

@@ -237,8 +237,9 @@ class MovingSlotsTest {
                     failures.add(key + ": " + told.failure());
                     assertThat(told.failure()).isInstanceOf(OutcomeUnknownException.class);
                     if (!world.hasLeapt) {
-                        // No session has expired in this run, so the failure must have another cause. This holds even
-                        // if the slot has moved to a shard that has never seen the client's session.
+                        // No client session has expired in this run, so the failure's message must not blame a session.
+                        // The message must not do so even if the key's slot has moved to a shard that has never seen
+                        // the client's session.
                         assertThat(told.failure()).as("seed %d: %s", seed, key).hasMessageNotContaining("session");
                     }
                     assertThat(count).as("seed %d: %s is unknown", seed, key).isBetween(0L, 1L);

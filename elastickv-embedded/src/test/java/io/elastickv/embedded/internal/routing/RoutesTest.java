@@ -167,9 +167,9 @@ class RoutesTest {
      * A claim with a later epoch (version of the slot ownership) is news, even if the claim names the same owner as
      * before.
      *
-     * <p>Shard 0 is split in epoch 2 and merged again in epoch 3. One node missed both events, and learns only that
-     * shard 0 owns all slots in epoch 3. The node must pass on epoch 3, so that a second node that saw only the split
-     * accepts the correction.
+     * <p>Shard 0 is split in epoch 2 (version 2 of the slot ownership) and merged again in epoch 3. Node A missed both
+     * events, and learns only that shard 0 owns all slots in epoch 3. Node B saw only the split. B accepts a correction
+     * from A only if A passes on the newer epoch 3.
      */
     @Test
     void aLaterEpochOfTheSameOwnerIsPassedOn() {
@@ -199,9 +199,9 @@ class RoutesTest {
     void whatIsToldOfASlotIsNotMoreThanWhatIsKnown() {
         RouteBook book = book();
         book.learn(List.of(claim(0, 2, 0, 8191)));
-        // Shard 0 has reached epoch 2, but only its ownership of the lower slots is confirmed. The node must therefore
-        // still report epoch 1 for slot 9000. If the node reported "shard 0 in epoch 2", the receiver would ignore the
-        // real owner in epoch 2, which is shard 5.
+        // An epoch is a version of slot ownership. The node knows that shard 0 owns slots 0 to 8191 in epoch 2, but not
+        // who owns slot 9000 in that epoch. For slot 9000, the node must therefore still report epoch 1. A node that
+        // was told "shard 0 in epoch 2" would later ignore the real owner in epoch 2, which is shard 5.
         assertThat(book.table().runOf(9000).claim().epoch()).isEqualTo(1);
         RouteBook asker = book();
         asker.learn(List.of(book.table().runOf(9000).claim()));

@@ -429,8 +429,9 @@ class CheckpointTest {
                 assertThat(loaded.apply(session, 9, 2, new Command.Increment(b("n"), 5)))
                         .isEqualTo(added);
                 assertThat(loaded.get("n")).isEqualTo("5");
-                // Three cases follow. A sequence number that was skipped earlier counts as new. The result for an
-                // already acknowledged number has been forgotten. A session that was never opened is unknown.
+                // The next three commands are expected to behave as follows. A command with a previously skipped
+                // sequence number is applied as new. A command with an already acknowledged number gets
+                // OutcomeForgotten. A command from a session that was never opened gets SessionUnknown.
                 assertThat(loaded.apply(session, 5, 2, new Command.Increment(b("n"), 1)))
                         .isEqualTo(new CommandResult.Incremented(6));
                 assertThat(loaded.apply(session, 1, 0, new Command.Increment(b("n"), 1)))

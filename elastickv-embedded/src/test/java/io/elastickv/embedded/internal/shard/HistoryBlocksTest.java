@@ -151,9 +151,9 @@ final class HistoryBlocksTest {
                     }
                 }
                 replica.put(high, high, ExpiryChange.NEVER);
-                // At this point, the replicas hold different first history blocks. A checkpoint could overlook the
-                // difference, because the bucket with the block has the same last change and the same key count on both
-                // replicas.
+                // At this point, the first block of the watch history differs between the two replicas. However, the
+                // storage bucket that holds this block has the same last change and the same number of keys on both
+                // replicas. A checkpoint could therefore overlook the difference.
                 replica.apply(new BlockWatchCommand(0, ALL));
             }
             CheckpointManifest snapshot =

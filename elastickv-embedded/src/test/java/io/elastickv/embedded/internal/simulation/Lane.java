@@ -47,9 +47,9 @@ final class Lane {
     /**
      * The Raft group in which the operation's session was opened.
      *
-     * <p>Each command tells the shard which sequence numbers of the session are finished. If the operation is
-     * redirected away from this group, that number is frozen in {@code ackedBelow}. All attempts at other groups send
-     * the frozen number.
+     * <p>Each command carries an acknowledgment, which tells the shard that all of the session's commands below a given
+     * sequence number are finished. If the operation is redirected to another group, the current acknowledgment is
+     * saved in {@code ackedBelow}. All attempts at other groups send that saved value.
      */
     private int home;
 
@@ -64,14 +64,14 @@ final class Lane {
     private int unresolved;
     private boolean openingSession;
     /**
-     * The time that the shard's log must reach before the current read can be answered, or 0 if the read need not wait.
-     * The log's time is the largest timestamp of the applied commands.
+     * The timestamp that the current read is waiting for, or 0 if the read need not wait. The read can be answered only
+     * after the shard has applied a command with this timestamp or a later one.
      */
     private long timeNeeded;
     /**
-     * The timestamp that the shard's log is known to have reached, because the current read has sent an
-     * {@code AdvanceTime} command. The value is 0 until that command succeeds. A range read includes this timestamp
-     * when it is retried.
+     * The timestamp to which the current read has advanced the shard's log by sending an {@code AdvanceTime} command.
+     * The value is 0 until that command succeeds. When a range read is retried, the new request includes this
+     * timestamp.
      */
     private long timeReached;
 

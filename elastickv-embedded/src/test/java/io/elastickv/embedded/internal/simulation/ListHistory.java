@@ -13,8 +13,9 @@ import java.util.stream.Stream;
  * Checks a history of operations that read lists and append to lists, as the Elle checker does (Kingsbury and Alvaro,
  * VLDB 2020). A list is stored as text. Each element is the number of the appending operation, followed by a comma.
  *
- * <p>The order of the appends, the results of the reads, and real time each require some operations to precede others.
- * The history is strictly serializable if these requirements together contain no cycle.
+ * <p>Three things show that one operation must precede another: the order of the appended elements, the results of the
+ * reads, and the operations' real-time order. The history is strictly serializable if these "must precede" relations
+ * together form no cycle.
  */
 final class ListHistory {
 

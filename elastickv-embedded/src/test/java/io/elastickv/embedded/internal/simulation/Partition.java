@@ -33,9 +33,9 @@ record Partition(String prefix, int slot) {
     static final int KEYS = 48;
 
     /**
-     * The partitions of the simulation. Each partition has neighbors in key order: its slot also holds keys of
-     * {@link Keys#EVERYWHERE}, and the first two partitions are adjacent. If a faulty range operation exceeds its
-     * bounds, the operation hits those neighbors, and the simulation can detect the bug.
+     * The partitions of the simulation. Each partition has other keys next to it, so that the simulation can detect a
+     * range operation that exceeds its bounds and hits those keys. Each partition shares its slot with keys of
+     * {@link Keys#EVERYWHERE}. In addition, the first two partitions are adjacent in key order.
      */
     static final List<Partition> ALL = List.of(of("{R0}p"), of("{R0}q"), of("{R3}p"));
 

@@ -99,8 +99,9 @@ final class PartitionHistory {
         long steps = 0;
         while (!queue.isEmpty()) {
             Configuration current = queue.remove();
-            // Skip this configuration if the search has already reached the same state with a subset of its unknown
-            // writes. That earlier configuration can continue in every way that this configuration can.
+            // Skip this candidate order if an earlier candidate reached the same state using only a subset of this
+            // one's writes with unknown outcome. Every continuation of this candidate is also possible for the earlier
+            // candidate.
             List<BitSet> earlier =
                     visited.computeIfAbsent(List.of(current.completed, current.entries), key -> new ArrayList<>());
             if (earlier.stream().anyMatch(used -> used.stream().allMatch(current.unknown::get))) {

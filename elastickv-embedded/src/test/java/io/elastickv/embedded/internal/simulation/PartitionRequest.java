@@ -6,8 +6,8 @@ import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operation on one partition, together with its meaning in a sorted map. The keys of the map are the sort keys of
- * the partition. The model shares no code with the store.
+ * An operation on one partition, which can also be applied to a model to compute the expected result. The model is a
+ * sorted map whose keys are the partition's sort keys. The model shares no code with the store.
  */
 sealed interface PartitionRequest {
 

@@ -116,8 +116,9 @@ final class Placement implements EventSink {
     /**
      * Runs the simulation until the future completes or times out.
      *
-     * <p>The method can return late. The simulation may run another placement driver during the wait, and that driver's
-     * planning run must end first. To the caller, the delay looks like a slow thread.
+     * <p>This method can return late. While the caller waits, the simulation may start a planning run of another
+     * placement driver. The method cannot return until that run has ended. To the caller, its own thread just seems
+     * slow.
      */
     <T> T get(CompletableFuture<T> future, long nanos)
             throws ExecutionException, InterruptedException, TimeoutException {

@@ -139,8 +139,8 @@ enum PlantedServiceBug {
     }
 
     /**
-     * Disables the preconditions of a batch that match {@code ignored}. Each is replaced with a precondition that
-     * always holds instead of being removed, so that its key is still locked.
+     * Disables each precondition in {@code batch} that matches {@code ignored}, by replacing it with a precondition
+     * that always holds. The precondition is not simply removed, because its key must still be locked.
      */
     private static Command.AtomicBatch without(Command.AtomicBatch batch, Predicate<Command.Requirement> ignored) {
         return new Command.AtomicBatch(

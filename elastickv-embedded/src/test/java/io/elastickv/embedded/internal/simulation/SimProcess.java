@@ -348,8 +348,8 @@ final class SimProcess {
     }
 
     /**
-     * Queues a control task, which may block and runs after all earlier control tasks. Control tasks create and remove
-     * replicas. A disk fault during a control task therefore counts as a failure of the whole node.
+     * Queues a control task, such as creating or removing a replica. The task may block, and runs after all earlier
+     * control tasks. The simulation treats a disk fault during a control task as a failure of the whole node.
      */
     void control(Runnable task) {
         long most = random.nextInt(8) == 0 ? 200 * MILLI : 2 * MILLI;

@@ -23,8 +23,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ForeignPropertiesIT {
 
     /**
-     * A second loopback address, on which the test itself listens. If a node wrongly obeyed the other library's JGroups
-     * properties, the node would connect to the test and to nothing else.
+     * A second loopback address, on which the test itself listens. The test puts this address into JGroups system
+     * properties that a node must ignore. A node that wrongly obeyed the properties would thus connect only to the
+     * test.
      */
     private static final String FOREIGN_HOST = "127.0.0.9";
 

@@ -64,9 +64,9 @@ final class DefaultStack extends OwnedStack {
         // node's view yet.
         multicasts.useMcastXmit(false).setXmitInterval(200).logDiscardMessages(false);
         UNICAST3 unicasts = new UNICAST3();
-        // Acknowledge often, so that the sender can free its copies of sent messages early. Keep the close timeout
-        // short to avoid warnings in the log. UNICAST3 retransmits to a departed member until this timeout ends. If the
-        // transport had forgotten the member's address by then, each retransmission would log a warning.
+        // Acknowledge often, so that the sender can free its copies of sent messages early. UNICAST3 retransmits to a
+        // departed member until the connection close timeout ends. Once the transport has forgotten that member's
+        // address, each retransmission logs a warning. Keep the timeout short to avoid these warnings.
         unicasts.setAckThreshold(32).setXmitInterval(200).setConnCloseTimeout(4_000);
         STABLE stable = new STABLE().setDesiredAverageGossip(50_000).setMaxBytes(1 << 20);
         GMS membership = new QuietGms()

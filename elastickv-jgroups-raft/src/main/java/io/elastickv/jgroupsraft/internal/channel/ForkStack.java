@@ -41,8 +41,8 @@ final class ForkStack implements BaseStack {
         if (main.isClosed()) {
             throw new IllegalArgumentException("The JGroups channel is closed. Pass an open channel.");
         }
-        // It is too late to add FORK to a connected channel. The other members may have no FORK either, and they would
-        // deliver this node's first message to the application's receiver.
+        // Do not add the FORK protocol to a channel that is already connected. The other members may lack FORK too.
+        // Those members would deliver this node's first message to the application's receiver instead of to Elastickv.
         if (fork == null && (main.isConnected() || main.isConnecting())) {
             throw new IllegalArgumentException("The JGroups channel is connected, but its stack has no FORK protocol."
                     + " Add <FORK/> at the top of the stack on all members, or pass the channel before it is"

@@ -5,8 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reassembles the items (Raft messages and RPCs) that a peer's {@link ItemWriter} has packed into frames. One reader
- * serves one run of the peer. Memory is allocated only for bytes that have arrived. Thread-safe.
+ * Reassembles the items (Raft messages and RPCs) that a peer's {@link ItemWriter} has packed into frames. Each peer has
+ * its own reader, which is used until the peer restarts. Memory is allocated only for bytes that have arrived.
+ * Thread-safe.
  *
  * <p>JGroups may lose or repeat frames when views split and merge. The reader therefore skips repeated frames, and
  * discards an item if a piece of the item is missing.

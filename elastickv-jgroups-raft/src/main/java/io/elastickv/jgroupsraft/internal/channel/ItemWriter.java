@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Packs items (Raft messages and RPCs) into the bodies of frames. Not thread-safe.
  *
- * <p>A frame's body is a sequence of pieces, each with a flags byte and a two-byte length. If an item does not fit, it
- * continues in the first piece of the next body, so a large item is never copied as a whole. Raft messages are inserted
- * between the pieces of a large RPC, so that the RPC does not delay them.
+ * <p>Items (Raft messages and RPCs) are written into a frame's body as pieces, each with a flags byte and a two-byte
+ * length. An item that does not fit continues in the first piece of the next frame. A large item is therefore never
+ * copied as a whole. Raft messages are inserted between the pieces of a large RPC, so that the RPC does not delay them.
  */
 final class ItemWriter extends OutputStream {
     static final int FIRST = 1;

@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The outgoing stream of Raft messages and RPCs from this node to one run of a peer. A dedicated thread packs the
- * queued messages into frames and passes the frames down the JGroups stack. If the peer is slow or paused, only this
- * thread has to wait.
+ * The outgoing stream of Raft messages and RPCs from this node to one peer. A restarted peer gets a new stream. A
+ * dedicated thread packs the queued messages into frames and passes the frames down the JGroups stack. If the peer is
+ * slow or paused, only this thread has to wait.
  *
  * <p>JGroups keeps each sent message in memory until the peer has received it. To limit that memory, the link stops
  * sending while {@link #WINDOW_BYTES} are unacknowledged. The link's queue then fills up and refuses further messages.

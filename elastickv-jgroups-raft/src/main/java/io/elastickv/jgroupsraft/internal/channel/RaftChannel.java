@@ -154,8 +154,8 @@ public final class RaftChannel implements AutoCloseable {
     /**
      * Returns whether all other nodes in the JGroups view satisfy a condition.
      *
-     * <p>If another running node has this node's name, the result is always false. A node with a duplicate name may see
-     * only part of the view, and so cannot check all nodes.
+     * <p>If another running node has the same name as this node, this method always returns false. This node may then
+     * see only some of the nodes in the JGroups view, and so cannot test the condition on all nodes.
      */
     public boolean allPeersMatch(Predicate<String> condition) {
         Peers peers = links.peers();

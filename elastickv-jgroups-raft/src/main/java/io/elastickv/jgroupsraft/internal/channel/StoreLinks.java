@@ -39,11 +39,11 @@ import org.slf4j.LoggerFactory;
  * every JGroups stack:
  *
  * <ul>
- *   <li>The views that the Raft protocols see contain only the channel members that currently run the store. To make
- *       this known, a node sends a greeting to each new member of the channel, and a goodbye when it stops. The channel
- *       may therefore also have members without a store, and may stay open after the node has stopped.
- *   <li>The Raft protocols always see addresses of the type {@link ExtendedUUID} that contain a raft ID, whatever
- *       addresses the channel uses. A node gets a new address at each start, even on the same channel.
+ *   <li>The Raft protocols see JGroups views that list only the channel members that currently run the store. A node
+ *       announces its store by greeting each new channel member, and sends a goodbye when the node stops. The channel
+ *       may therefore have members without a store, and may stay open after the node has stopped.
+ *   <li>Whatever type of address the JGroups channel uses, the Raft protocols always see {@link ExtendedUUID} addresses
+ *       that contain a raft ID. A node gets a new address each time it starts, even if it reuses the same channel.
  *   <li>Sending never blocks and needs bounded memory, and messages may have any size; see {@link PeerLink}.
  *   <li>A large Raft message can delay the heartbeats that are queued behind it. While the large message makes
  *       progress, the Raft protocols on both nodes receive {@link Event#USER_DEFINED} events with the other node's
@@ -197,8 +197,9 @@ public final class StoreLinks extends Protocol {
      * Sets the addresses of the protocols. This protocol gets the channel's address, and all protocols above get the
      * node's raft address.
      *
-     * <p>JGroups calls {@code setAddress} on each protocol, from the top of the stack downwards. The protocols above
-     * have therefore already had their call, and JGroups will not overwrite the raft address.
+     * <p>JGroups does not overwrite the raft address that this method gives to the protocols above. JGroups calls
+     * {@code setAddress} from the top of the stack downwards, so it has already called those protocols when this method
+     * runs.
      */
     @Override
     @SuppressWarnings("TypeParameterUnusedInFormals") // JGroups declares the signature.

@@ -19,8 +19,9 @@ record Extent(long base, long last, List<TermRun> runs) {
     }
 
     /**
-     * Returns the index of the first entry, or 0 if the log is empty. After a compaction up to index 5, for example,
-     * the result is 5 and not 6: the entry at {@code base} still counts as the first entry.
+     * Returns the index of the first entry, or 0 if the log is empty. The last compacted entry, whose index is
+     * {@code base}, still counts as the first entry. For example, after a compaction up to index 5, the result is 5 and
+     * not 6.
      */
     long first() {
         return Math.min(Math.max(1, base), last);

@@ -321,8 +321,8 @@ public final class SyncedLog implements Log {
      * Compacts the log by removing the entries before {@code index}. If the commit index is lower than {@code index},
      * the commit index is used instead.
      *
-     * <p>The entry at which the compaction stops becomes the first entry and loses its command, so a durable checkpoint
-     * must cover that entry. Segment files that contain no later entries are freed.
+     * <p>The entry at the compaction index becomes the log's first entry. The log discards that entry's command, so a
+     * durable checkpoint must include the command's effect. Segment files that contain no later entries are freed.
      */
     @Override
     public synchronized void truncate(long index) {

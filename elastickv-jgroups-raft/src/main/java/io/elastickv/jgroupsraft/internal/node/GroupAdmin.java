@@ -80,8 +80,8 @@ final class GroupAdmin extends AbstractClusterAdmin {
     }
 
     /**
-     * Does nothing for a member, and throws for any other node. With this engine, draining a node is a single step, so
-     * there is never a drain in progress to cancel.
+     * Does nothing if {@code node} is a cluster member, and throws otherwise. The jgroups-raft engine drains a node in
+     * a single step, so there is never a drain in progress to cancel.
      */
     @Override
     public void cancelDrain(String node, Duration timeout) {

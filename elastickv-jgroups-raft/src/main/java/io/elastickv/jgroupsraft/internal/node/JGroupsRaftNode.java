@@ -46,8 +46,8 @@ import org.slf4j.LoggerFactory;
  * A node that replicates through jgroups-raft. This class owns all components of the node, and starts and stops the
  * components in order (see {@link Lifecycle}). Thread-safe.
  *
- * <p>The protocol's thread runs consensus and writes the log. One event loop applies the committed entries and runs the
- * router. The control thread of {@link NodeThreads} runs the periodic tasks.
+ * <p>The thread of the Raft protocol runs consensus and writes the log. One event loop applies the committed entries
+ * and routes requests. A third thread, the control thread of {@link NodeThreads}, runs the periodic tasks.
  */
 public final class JGroupsRaftNode extends AbstractNode {
 

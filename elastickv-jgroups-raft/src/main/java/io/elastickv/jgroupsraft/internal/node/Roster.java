@@ -37,9 +37,10 @@ final class Roster {
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
 
     /**
-     * How long after a peer's latest status this node ignores statuses with a lower sequence number. Such a status is
-     * normally an old message that was delayed. However, a peer that restarts also begins again with low numbers, so
-     * lower numbers are accepted once this time has passed.
+     * The period during which this node ignores a peer's status messages that have a lower sequence number than the
+     * peer's latest status. The period starts when that latest status arrives. A lower number normally indicates an
+     * old, delayed message. However, a restarted peer also begins with low numbers, so they are accepted after this
+     * period.
      */
     private static final long ORDER_NANOS = 2 * TIMEOUT_NANOS;
 
@@ -84,9 +85,10 @@ final class Roster {
         this.fullNodes = fullNodes;
         channel.rpc().register(RpcMethods.NODE_STATUS, (from, payload, responder) -> {
             PeerStatus status = PeerStatus.decode(payload);
-            // Answer a peer's first status with this node's own status, because a peer that has just entered the
-            // JGroups view needs it. All other replies are empty. A peer that is not in the view yet also gets an empty
-            // reply, and receives this node's status when it enters the view.
+            // A peer that has just entered the JGroups view (the list of connected nodes) needs this node's status. So
+            // reply to a peer's first status message with this node's status, and leave all other replies empty. A peer
+            // that is not in the view yet always gets an empty reply, and receives this node's status when it enters
+            // the view.
             boolean first = received(from, status);
             responder.reply(first ? own().encode() : new byte[0]);
         });

@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  * The votes that an election's coordinator has collected in one round of voting. A voter does not choose a candidate.
  * It reports how far its log reaches, and the coordinator picks the leader.
  *
- * <p>The coordinator applies Raft's voting rule (section 5.4.1) on behalf of the voters. A voter supports a candidate
- * if the voter's log is not newer than the candidate's log. A candidate wins if its supporters are a majority of the
- * members that the <em>candidate's</em> log lists.
+ * <p>The election's coordinator applies Raft's voting rule (section 5.4.1) on behalf of the voters. A voter supports a
+ * candidate if the voter's log is not newer than the candidate's log. Each candidate's <em>own</em> log lists the
+ * group's members. A candidate wins if a majority of those members support it.
  */
 final class Ballot {
 
@@ -63,8 +63,8 @@ final class Ballot {
     /**
      * Returns the winner, or null if no candidate has enough votes yet.
      *
-     * <p>If several candidates could win, the election's coordinator prefers itself. A leader must be able to reach the
-     * voters, and the votes that the coordinator has received prove that the coordinator can.
+     * <p>If several candidates could win, the member that coordinates the election prefers itself. A leader must be
+     * able to reach the voters. The coordinator has received their votes, which proves that it can reach them.
      */
     @Nullable
     Elected winner(boolean mayFound) {
@@ -126,8 +126,9 @@ final class Ballot {
      * Returns the members of a new cluster, or null if no cluster may be founded. Founding requires that all founding
      * members have voted with empty logs, and that no voter belongs to another cluster.
      *
-     * <p>A majority of the founding members is not enough to found a cluster. A cluster may already exist, and the
-     * majority could consist of one node that has lost its data and one node that has never received any.
+     * <p>Founding a cluster needs the votes of all founding members, not just a majority, because the cluster may
+     * already exist. For example, two of three members could both have empty logs: one has lost its data, and the other
+     * has never received any.
      */
     private @Nullable Members found(Members founders) {
         SortedMap<String, Long> seats = new TreeMap<>();
@@ -138,9 +139,9 @@ final class Ballot {
             }
         }
         Members founded = Members.founded(seats);
-        // Look for a voter that has log entries from another cluster, which shows in a different cluster ID. A voter
-        // that has lost its checkpoints no longer knows its cluster ID. That voter's entries count as coming from
-        // another cluster too.
+        // Check whether any voter has log entries from another cluster, by comparing the cluster IDs. A voter that has
+        // lost its checkpoints no longer knows its cluster ID. If that voter has log entries, it is also treated as
+        // coming from another cluster.
         boolean otherCluster = voters.values().stream()
                 .map(Voter::vote)
                 .anyMatch(vote -> vote.lastIndex() > 0 && vote.members().clusterId() != founded.clusterId());

@@ -48,8 +48,8 @@ final class RaftLog {
         diskBytes = disk.sizeInBytes();
         base = Math.min(disk.firstAppended(), last);
         if (base == 1 && read(1).internal() && read(1).length() > 0) {
-            // The log has never been compacted, because entry 1 still lists the founding members. A log that was
-            // compacted up to index 1 also starts at index 1, but has an empty placeholder there.
+            // Entry 1 still lists the group's initial members, which shows that the log has never been compacted. A log
+            // that was compacted up to index 1 also starts at index 1, but its entry 1 is an empty placeholder.
             base = 0;
         }
         termsByFirstIndex.put(base, base == 0 ? 0 : read(base).term());

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The state that {@link SafeRaft} replicates. Once the protocol runs, all methods are called on the protocol's thread,
- * one at a time, and must not block. If a method throws an exception, the protocol stops.
+ * The state that {@link SafeRaft} replicates. Once {@code SafeRaft} is running, it calls all methods on its own thread,
+ * one at a time. The methods must not block. If a method throws an exception, {@code SafeRaft} stops.
  */
 public interface ReplicatedState {
 
@@ -30,8 +30,8 @@ public interface ReplicatedState {
     default void appended(Object proposal, long index) {}
 
     /**
-     * Reports that a proposal did not enter the log. The proposal has had no effect and will never have one. After the
-     * protocol has stopped, the proposing thread calls this method.
+     * Reports that a proposal did not enter the log. The proposal has had no effect and will never have one. If the
+     * Raft protocol has already stopped, this method runs on the thread that made the proposal.
      */
     void notProposed(Object proposal);
 

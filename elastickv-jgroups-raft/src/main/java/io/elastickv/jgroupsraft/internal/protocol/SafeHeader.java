@@ -20,7 +20,7 @@ public final class SafeHeader extends RaftHeader {
      * The number that identifies this header class to JGroups (its magic number).
      *
      * <p>A JGroups message stores each of its headers under a numeric key. If a message has both a jgroups-raft header
-     * and a {@code SafeHeader}, this number also serves as the key of the {@code SafeHeader}.
+     * and a {@code SafeHeader}, the message stores the {@code SafeHeader} under the key {@code ID}.
      */
     public static final short ID = 2090;
 

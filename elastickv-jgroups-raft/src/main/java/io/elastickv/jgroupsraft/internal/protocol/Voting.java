@@ -20,10 +20,12 @@ import org.jspecify.annotations.Nullable;
  * <p>The coordinator of an election names at most one leader per term. The named node accepts the leadership only if it
  * has voted in this election and has not restarted since.
  *
- * <p>Any member that knows no leader may coordinate an election. Members wait before they start, and the wait grows
- * with a member's position in the JGroups view. The member begins with a non-binding pre-vote. A node that cannot win
- * therefore raises no terms and cannot disturb a working leader. An explicitly requested election, as in a leadership
- * hand-over, skips the pre-vote.
+ * <p>Any member that knows no leader may coordinate an election. The member first waits. The later its position in the
+ * JGroups view, the longer the wait.
+ *
+ * <p>A coordinator normally begins with a pre-vote, a trial vote that changes no terms. An election that cannot succeed
+ * stops there, and so cannot disturb a working leader. An explicitly requested election, as in a leadership hand-over,
+ * skips the pre-vote.
  */
 final class Voting {
 
@@ -190,8 +192,9 @@ final class Voting {
                 node.now() + Math.max(TimeUnit.MILLISECONDS.toNanos(election.voteTimeout()), node.timing.voteNanos());
         nextAttemptAt = electionEndsAt + delay(0);
         if (node.now() >= givesWayUntil) {
-            // Add a random delay to avoid repeated split votes, as standard Raft does. The delay is needed only now.
-            // Until givesWayUntil, this node avoided split votes by letting another node coordinate the election.
+            // Until the time givesWayUntil, this node avoided split votes by letting another node coordinate the
+            // election. That time has passed, so add a random delay to avoid repeated split votes, as standard Raft
+            // does.
             nextAttemptAt += (long) (random.nextDouble() * node.timing.electionNanos());
         }
     }
@@ -229,9 +232,9 @@ final class Voting {
 
     private Vote ownVote(long preVote) {
         RaftLog log = node.log;
-        // Even a learner offers to lead. After an interrupted member change, a learner may be the only node that can
-        // win. A learner is only the last resort: the election's coordinator picks a learner only if no voting member
-        // can win. The learner then commits the first entry of its term, and hands the leadership over.
+        // Even a learner (a non-voting member) offers to lead, because it may be the only node that can win after an
+        // interrupted membership change. The node that coordinates the election picks a learner only if no voting
+        // member can win. An elected learner commits the first entry of its term, and then hands the leadership over.
         boolean eligible = (log.members().isFounded() || isMember()) && couldServe();
         return new Vote(preVote, log.lastTerm(), log.last(), log.members(), eligible);
     }

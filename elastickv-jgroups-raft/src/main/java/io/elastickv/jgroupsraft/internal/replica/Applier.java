@@ -18,8 +18,9 @@ import org.slf4j.LoggerFactory;
  * versions and session IDs from that index. This class therefore counts a separate <em>command index</em>. The command
  * index advances by one for each command, and by one for each log entry without commands.
  *
- * <p>The command index depends only on the committed log, so it is the same on all replicas. A checkpoint stores both
- * the command index and the log index, and is always taken between two log entries.
+ * <p>The command index (the counter that numbers the commands) depends only on the committed log, so it is the same on
+ * all replicas. A checkpoint stores both the command index and the Raft log index, and is always taken between two log
+ * entries.
  */
 final class Applier {
 

@@ -8,9 +8,9 @@ import io.elastickv.jgroupsraft.internal.protocol.Members;
 import io.elastickv.jgroupsraft.internal.protocol.SnapshotPoint;
 
 /**
- * Encodes the position of a checkpoint in the log of jgroups-raft. The index field of a checkpoint manifest holds the
- * command index, which counts commands instead of log entries (see {@link Applier}). The log index is therefore stored
- * in the configuration field of the manifest. The format is big-endian:
+ * Encodes a checkpoint's position in the jgroups-raft log, for storage in the checkpoint's manifest. The manifest's
+ * index field is already in use: it counts commands, not log entries (see {@link Applier}). The log index is therefore
+ * stored in the manifest's configuration field, in this big-endian format:
  *
  * <pre>
  * u8   'J', which distinguishes the field from a configuration of the default engine

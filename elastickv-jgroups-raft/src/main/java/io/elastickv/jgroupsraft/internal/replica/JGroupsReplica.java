@@ -39,9 +39,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The local replica of the engine's only Raft group. {@link SafeRaft} decides on its own thread which entries are
- * committed. {@link ProtocolEvents} passes these decisions to the event loop, which runs the state machine, the lock
- * table and the request router.
+ * This node's replica in the jgroups-raft engine, which has only one Raft group. {@link SafeRaft} decides on its own
+ * thread which entries are committed. {@link ProtocolEvents} passes these decisions to the event loop. The event loop
+ * runs the state machine, the lock table and the request router.
  *
  * <p>The replica batches its work. All commands from one iteration of the event loop share a log entry, and all reads
  * from one iteration share a ReadIndex request.

@@ -116,8 +116,9 @@ public final class JGroupsShard implements LocalShard, AutoCloseable {
     }
 
     /**
-     * Connects the replica to its protocol and schedules the checkpoints. Must be called before the protocol starts.
-     * The caller attaches {@link #state()} to the protocol, and starts the node's periodic tasks.
+     * Connects the replica to the Raft protocol {@code raft} and schedules the checkpoints. Must be called before
+     * {@code raft} starts. Two steps are left to the caller: attaching {@link #state()} to {@code raft}, and starting
+     * the node's periodic tasks.
      */
     public void start(SafeRaft raft) {
         replica.start(raft);

@@ -77,9 +77,9 @@ final class ReplicaCheckpoints {
             @Override
             public void saved(Snapshot snapshot) {
                 if (isRequested(snapshot)) {
-                    // Delete the older checkpoints, which are about to become useless. Recovering from an older
-                    // checkpoint needs the log entries after it. But this checkpoint was requested by jgroups-raft's
-                    // snapshot operation, which empties the log next.
+                    // The snapshot operation of jgroups-raft requested this checkpoint, and will empty the log next.
+                    // Recovery from an older checkpoint needs the log entries after that checkpoint. The older
+                    // checkpoints are therefore about to become useless, so delete them.
                     checkpoints.keepOnlyNewest(background, answeringRequests(callback));
                 } else {
                     callback.saved(snapshot);

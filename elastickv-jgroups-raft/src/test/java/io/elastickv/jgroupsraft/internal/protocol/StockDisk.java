@@ -60,8 +60,9 @@ final class StockDisk implements TestDisk {
     /**
      * Simulates a power cut. If the last write of log entries was not synced, this method discards the whole log.
      *
-     * <p>A test must not change the log's fsync setting. This method assumes that the writes were either all synced or
-     * all unsynced. With a mix of both, a real power cut would not lose the whole log.
+     * <p>A test must not change the log's fsync setting, because this method assumes that the writes were either all
+     * synced or all unsynced. After a mix of both, this method could discard the whole log, whereas a real power cut
+     * would keep the synced writes.
      */
     @Override
     public void cutPower() throws Exception {

@@ -17,8 +17,8 @@ public final class Multi {
     private static final Set<String> NEVER_QUEUED = Set.of("multi", "exec", "discard", "watch", "quit", "reset");
 
     /**
-     * The memory limit for the queued commands and watched keys of a transaction. About 200,000 small commands fit,
-     * because a small command takes several times more space in memory than on the network.
+     * The memory limit for the queued commands and watched keys of a transaction. A small command takes several times
+     * more space in memory than on the network. The limit is therefore reached at about 200,000 small commands.
      *
      * <p>The total size of a transaction's writes is limited separately, to half of this constant. The writes go to the
      * store as one atomic batch, and the store accepts no larger batch.

@@ -33,12 +33,13 @@ import org.jspecify.annotations.Nullable;
  * <p>The overlay collects the commands' writes in memory, and later commands see those writes. For example, if a
  * command sets a key's expiry to a time in the past, the key is absent for the following commands, as in Redis.
  *
- * <p>All commands of a transaction see the same current time. The overlay uses the store's clock if possible, but can
- * learn that clock only from a stored key that expires: the current time is the key's expiry time minus its remaining
- * time to live. If the commands read no such key, the overlay uses the adapter's clock.
+ * <p>All commands of a transaction see the same current time, taken from the store's clock if possible. This class can
+ * learn the store's time only when a command reads a stored key that expires. The store's time is then the key's expiry
+ * time minus its remaining time to live. If the commands read no such key, this class uses the Redis adapter's clock.
  *
- * <p>If a command sets an expiry time, the store checks at the commit whether that time has already passed. This check
- * always uses the store's clock, even if the commands ran with the adapter's clock.
+ * <p>If a Redis command sets an expiry time, the store checks whether that time has already passed when the transaction
+ * commits. This check always uses the store's clock, even if the transaction's commands took the current time from the
+ * Redis adapter's clock.
  */
 final class Overlay {
 
@@ -52,8 +53,8 @@ final class Overlay {
     private static final long ENTRY_OVERHEAD_BYTES = 64;
 
     /**
-     * The value and the expiry of a key. A key with an entry exists, with one exception: if a command has set an expiry
-     * time that has already passed, the key counts as absent.
+     * The value and the expiry of a key. If a command has set an expiry time that has already passed, the key counts as
+     * absent. In all other cases, a key that has an {@code Entry} exists.
      *
      * @param value the value, or null if only the metadata has been read
      * @param valueSet whether a command has written the value
@@ -115,9 +116,9 @@ final class Overlay {
     }
 
     /**
-     * Fetches the values of several keys in one request, up to the amount that a transaction may read. The store itself
-     * preloads only a few of a transaction's values. Without this method, each remaining value would cost a separate
-     * round trip.
+     * Fetches the values of several keys in one request, so that each value does not cost a separate round trip.
+     * Without this method, the store would preload only a few of a transaction's values. The method fetches no more
+     * bytes than a transaction may read.
      */
     void prefetchValues(List<Bytes> keys) {
         if (keys.size() < 2) {

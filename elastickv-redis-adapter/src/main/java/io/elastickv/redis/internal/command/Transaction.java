@@ -39,8 +39,8 @@ public final class Transaction implements Handler {
     private final TransactionLimiter limiter;
     private final Bytes[] keys;
     /**
-     * The replies of the commands without keys, which run only once. The commands with keys run again in every attempt
-     * at the transaction. Each attempt copies this array and fills in their replies.
+     * The replies of the commands without keys, which run only once. Each attempt at the transaction copies this array,
+     * runs the commands that do have keys, and adds those commands' replies to the copy.
      */
     private final Reply[] replies;
 

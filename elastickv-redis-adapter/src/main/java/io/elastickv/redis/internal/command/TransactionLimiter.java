@@ -102,8 +102,9 @@ final class TransactionLimiter {
     }
 
     /**
-     * Frees the room of a finished transaction and starts the waiting transactions that now fit. The method uses a
-     * loop, because thousands of waiting transactions may fail in a row, and recursion would then nest too deeply.
+     * Releases the {@code bytes} that a finished transaction had reserved, and starts the waiting transactions that now
+     * fit within the limit. Thousands of them may fail in a row. Recursion would then nest too deeply, so the method
+     * starts them in a loop.
      */
     private void release(long bytes) {
         synchronized (this) {

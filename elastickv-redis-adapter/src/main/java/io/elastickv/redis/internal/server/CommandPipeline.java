@@ -121,8 +121,9 @@ final class CommandPipeline {
      * Returns whether the connection should stop reading commands for now. Reading stops when either the commands in
      * flight or the buffered bytes reach their limit.
      *
-     * <p>A completed command no longer counts as in flight, even if the client has not read the reply. Only the reply's
-     * bytes count. This rule is needed because many clients send all their commands before they read any reply.
+     * <p>Many clients send all their commands before they read any reply. A completed command therefore no longer
+     * counts toward the limit on commands in flight, even if its reply is unread. The reply still counts toward the
+     * limit on buffered bytes.
      */
     boolean full() {
         return unfinished >= maxCalls

@@ -76,9 +76,9 @@ final class Session implements ClientState {
     }
 
     /**
-     * Returns whether the reply to the command that has just run must be suppressed. The answer of
-     * {@link #suppressNext} from before the command may be outdated. For example, {@code CLIENT REPLY ON} starts while
-     * replies are off, but must get a reply.
+     * Returns whether the reply to the command that has just run must be suppressed. {@link #suppressNext} makes this
+     * check before the command runs, but the command may change the reply mode. For example, {@code CLIENT REPLY ON}
+     * starts while replies are off, but must get a reply.
      */
     boolean suppresses() {
         boolean result = replies == ReplyMode.OFF || skipping;

@@ -253,8 +253,9 @@ public final class Topology {
      * an existing node under a different ID, and presents the node as a replica of a master. Clients can safely read
      * from these pretended replicas, because any node can serve reads of any key.
      *
-     * <p>If node A follows one or more shards that node B leads, the result has one entry that presents A as a replica
-     * of B. The entry is omitted if {@link #nodes()} already presents A as a replica of B.
+     * <p>Suppose that node B leads one or more shards in which node A is a Raft follower. The returned list then has
+     * one entry that presents A to Redis clients as a replica of B. The entry is omitted if {@link #nodes()} already
+     * presents A that way.
      */
     public List<Node> followers() {
         return followers;

@@ -31,8 +31,9 @@ record TestClusterCustomizer(List<String> names) implements ContextCustomizer {
 
     @Override
     public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
-        // Replace the name and the ports with fixed values. The production values may be placeholders that a test
-        // cannot resolve. The test cluster does not need those values, but the starter would still try to bind them.
+        // Set the node's name and ports to constant test values. The production values may be placeholders that a test
+        // cannot resolve. The test cluster does not need the production values, but the Spring Boot starter would still
+        // try to bind those properties.
         Map<String, Object> properties =
                 Map.of("elastickv.name", names.get(0), "elastickv.port", 0, "elastickv.bind-port", 0);
         context.getEnvironment().getPropertySources().addFirst(new MapPropertySource(CLUSTER_BEAN, properties));

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>The put fails.
  *   <li>The value does not fit into the {@link QueueBudget}, the heap limit for queued writes.
- *   <li>Another write fails while the put waits in the queue. The failure suggests an outage. Other nodes may change or
- *       evict the key during the outage, which would make the queued value outdated.
+ *   <li>While a put waits in the queue, another write fails, which suggests an outage. During the outage, other nodes
+ *       may change or evict the key of the queued put. The queued value would then be outdated.
  * </ul>
  *
  * <p>If the queued writes exceed their heap limit, this class drops them and clears the whole cache instead, so that no

@@ -41,9 +41,9 @@ import org.springframework.util.ReflectionUtils;
 /**
  * Converts cache keys to text. Equal keys get the same text, and different keys get different texts.
  *
- * <p>The usual conversions do not give that guarantee. With {@code toString}, the argument lists ("a, b", "c") and
- * ("a", "b, c") get the same text. With Java serialization, equal keys can get different bytes, because the bytes
- * depend on object identity.
+ * <p>Neither {@code toString} nor Java serialization is suitable for cache keys. With {@code toString}, the different
+ * argument lists ("a, b", "c") and ("a", "b, c") get the same text. With Java serialization, equal keys can get
+ * different bytes, because the bytes depend on object identity.
  */
 final class CacheKeys {
     private static final List<Class<?>> PRINTABLE = List.of(

@@ -182,8 +182,9 @@ final class CacheMemory {
         }
 
         /**
-         * Starts a memory check if one is due. A check can measure only completed writes. Except for the very first
-         * check, this method therefore starts no check while all unmeasured writes are still in flight.
+         * Starts a check of the memory use if one is due. The very first check starts at once. A later check starts
+         * only if at least one write that has not been measured yet has completed, because a check may miss writes that
+         * are still in flight.
          */
         private void checkIfDue() {
             if (startedChecks == 0 || (spentShare() >= 0.5 && spent > inFlight)) {
@@ -255,9 +256,9 @@ final class CacheMemory {
             blindCredit = Math.min(MOST_CREDIT, 2 * credit);
             accounts.forEach((map, account) -> unmeasured.put(map, account.unmeasuredBytes));
         }
-        // Prepare a fallback result in case the nodes cannot be measured. The fallback allows twice as many bytes to be
-        // written as the previous check did, up to MOST_CREDIT. Writing without a measurement is safe, because a full
-        // node rejects writes itself.
+        // Prepare a fallback result in case the nodes' memory use cannot be measured. The fallback doubles the number
+        // of bytes that the previous check allowed the caches to write, up to MOST_CREDIT. Writing without a
+        // measurement is safe, because a full node rejects writes itself.
         Verdict verdict = new Verdict(true, false, blindCredit, false);
         try {
             verdict = measureAndTrim(blindCredit);
@@ -290,8 +291,8 @@ final class CacheMemory {
         List<Usage> nodes = measureNodes();
         boolean scarce = fill(nodes) >= SHRINK_AT;
         boolean limited = accounts.values().stream().anyMatch(account -> account.maxBytes != CacheSettings.UNBOUNDED);
-        // The nodes have been measured, but measuring or shrinking the caches may still fail. Continue after such a
-        // failure, because writers must still be stopped if a node has too little memory.
+        // The nodes' memory usage is now known. The next steps, measuring and shrinking the caches, may fail. Continue
+        // even if they fail, because writes to the caches must still be stopped if a node has too little memory.
         boolean shrink = scarce;
         Map<String, Long> limits = Map.of();
         try {
@@ -384,8 +385,8 @@ final class CacheMemory {
                         .filter(map -> map.name().startsWith(CacheEntries.MAP_PREFIX))
                         .toList();
             } catch (UnavailableException | UnsupportedOperationException e) {
-                // Do not try to list the maps again for a while. A failed attempt may take the whole timeout, and would
-                // delay the writers that wait for each memory check.
+                // Listing the maps has failed, so wait a while before trying again. Each failed attempt may take the
+                // whole timeout. That delays the memory check, and with it the cache writes that wait for the check.
                 nextListingNanos = System.nanoTime() + LISTING_PAUSE_NANOS;
             }
         }

@@ -25,9 +25,9 @@ import org.springframework.util.ReflectionUtils;
  * <p>The fields are found by experiment. This class copies the key, leaves one field of the copy unset, and calls
  * {@code equals}. If the copy still equals the key, the field is dropped and stays unset in all further copies.
  *
- * <p>Dropping fields never makes two unequal keys look the same. Suppose that the keys A and B are left with the same
- * fields and values. A copy C with just those fields equals A, and also equals B, because the experiment has checked
- * both. Since {@code equals} is transitive, A equals B.
+ * <p>Dropping the fields that {@code equals} ignores never makes two unequal keys look the same. Suppose that keys A
+ * and B have the same remaining fields, with the same values. Let C be a copy with only those fields. While dropping
+ * fields, this class has checked that C equals A and that C equals B. Since {@code equals} is transitive, A equals B.
  */
 final class ComparedFields {
     private record Layout(ObjectInstantiator<?> instantiator, List<Field> fields) {}

@@ -87,8 +87,9 @@ final class NearReads implements BackgroundWrites.Target {
         Value value = cached.get();
         if (value.unreported) {
             value.unreported = false;
-            // Read the entry from the cluster, only to extend its expiry. Ignore the result, and any failure too. When
-            // the near cache reloads the entry, this code runs again and makes another attempt.
+            // Only a read from the cluster extends the entry's expiry, so send such a read and ignore its result.
+            // Ignore a failure too, because this code makes another attempt after the near cache has reloaded the
+            // entry.
             var unused = entries.readAsync(textOf(entries, key));
         }
         return value.found;

@@ -24,9 +24,10 @@ import org.apache.commons.logging.LogFactory;
 /**
  * Prevents a slow cache load from storing a value that has been invalidated in the meantime (ADR 0037). Thread-safe.
  *
- * <p>Before a load calls the loader, the load writes a marker, which is a separate key in the store. The load stores
- * the loaded value only if the marker is unchanged. The cache's {@code put}, {@code evict} and {@code clear} methods
- * first delete the marker and thereby cancel the load. Concurrent loads of a key share one marker.
+ * <p>Before calling the cache loader, this class writes a marker, which is a separate key in the store. The loaded
+ * value is stored only if the marker is still unchanged. The cache's {@code put}, {@code evict} and {@code clear}
+ * methods first delete the marker, so a value that is still being loaded is not stored. Concurrent loads of a key share
+ * one marker.
  */
 final class PendingLoads {
     private static final Log LOG = LogFactory.getLog(PendingLoads.class);
@@ -57,8 +58,9 @@ final class PendingLoads {
     }
 
     /**
-     * Cancels the loads of a key that are in progress, by deleting their marker. The marker rarely exists and a read is
-     * cheaper than a delete, so this method first checks whether the marker exists.
+     * Cancels the running loads of a key by deleting their marker, a separate key that a load writes before calling the
+     * cache loader. The marker rarely exists and a read is cheaper than a delete, so this method first checks whether
+     * the marker exists.
      */
     void cancel(String key) {
         Bytes marker = markerOf(key);

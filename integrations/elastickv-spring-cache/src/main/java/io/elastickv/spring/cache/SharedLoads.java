@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lets concurrent callers share one call of the loader when they all miss the same cache key. Thread-safe.
  *
- * <p>On each node, the first caller loads the value while the other callers wait. A blocking load also takes a
- * cluster-wide lock. Waiting only avoids duplicate work, so a caller never fails or waits forever because of another
- * caller's load:
+ * <p>On each node, the first caller loads the value while the other callers wait. A blocking (synchronous) load also
+ * takes a cluster-wide lock. The only purpose of waiting is to avoid duplicate work. The following rules therefore
+ * ensure that another caller's load never makes a caller fail or wait forever:
  *
  * <ul>
  *   <li>If a load fails or is cancelled, a waiting caller runs its own loader.
@@ -173,9 +173,9 @@ final class SharedLoads {
     /**
      * Returns whether a waiting caller may use the value that another caller has loaded.
      *
-     * <p>A caller may use only a load that began after the caller arrived. An earlier load can be outdated: the load
-     * reads the old value, the key is evicted, and only then does the caller arrive. The first load that a caller waits
-     * for was already running, so after that load the caller reads the cache again.
+     * <p>A caller may use only a load that began after the caller arrived. An earlier load may have read an old value,
+     * and the key may have been evicted before the caller arrived. The first load that a caller waits for is always
+     * such an earlier load. When that load ends, the caller therefore ignores its value and reads the cache again.
      */
     private static boolean isUsable(Outcome outcome, boolean first) {
         return outcome == Outcome.LOADED && !first;

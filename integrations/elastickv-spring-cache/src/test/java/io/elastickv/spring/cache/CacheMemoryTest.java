@@ -77,8 +77,9 @@ class CacheMemoryTest {
 
         await().atMost(PATIENCE)
                 .until(() -> started.get() >= 25 || writes.get(399).isDone());
-        // The node stores 60 MB, and puts are skipped from 80 MB on, which leaves 20 MB. Writers may use an eighth of
-        // that, 2.5 MB, before the next memory check. That is 25 values of 100 kB.
+        // The node stores 60 MB, and the cache skips puts from 80 MB on, so there is room for 20 MB. Until the next
+        // memory check, writers may use an eighth of that room, or 2.5 MB. At 100 kB per value, at most 25 writes may
+        // start.
         assertThat(started.get()).isLessThanOrEqualTo(25);
     }
 }

@@ -226,12 +226,13 @@ public final class ElastickvSession implements Session {
      * Returns the state for a new, separate session. This method is used if two concurrent requests both change the
      * session's ID, and the other request (the winner) has saved first.
      *
-     * <p>The new session receives none of the changes that the other request has saved. The other request may have been
-     * a login. Copying its data would give that login to anyone who knows the old session ID (session fixation).
+     * <p>The concurrent request that saved first may have been a login. Copying that request's data to the new session
+     * would give the login to anyone who knows the old session ID (session fixation). The new session therefore
+     * receives none of that request's changes.
      *
-     * <p>The other request may also have been a logout, which the new session must not undo. The new session therefore
-     * drops each attribute that the other request has changed or removed. Attributes that this request has changed
-     * itself are always kept.
+     * <p>The concurrent request that saved first (the winner) may have been a logout, which the new session must not
+     * undo. Attributes that the current request has changed are always kept. Any other attribute is dropped from the
+     * new session if the winner has changed or removed it.
      */
     synchronized SessionState fork(SessionState own, SessionState winner) {
         Map<String, Bytes> attributes = new HashMap<>(own.attributes());

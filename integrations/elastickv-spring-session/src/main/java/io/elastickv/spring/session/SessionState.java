@@ -32,9 +32,9 @@ record SessionState(
      * Returns the time up to which an access to this session is cheap to record. Until that time, an access only
      * postpones the expiry of the stored entry, and does not rewrite the entry's value.
      *
-     * <p>An access after the returned time must rewrite the stored value, so that the value contains a recent access
-     * time. Applications that still run the previous release read the access time only from the value, and ignore the
-     * entry's expiry.
+     * <p>Applications that still run the previous release read a session's access time only from the stored value, and
+     * ignore the entry's expiry. The value must therefore contain a recent access time. For this reason, an access
+     * after the time that this method returns must rewrite the value.
      */
     Instant latestAccessWithoutRewrite() {
         if (maxInactive.isNegative()) {

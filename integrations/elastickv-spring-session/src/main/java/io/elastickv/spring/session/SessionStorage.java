@@ -120,9 +120,9 @@ final class SessionStorage {
             postponeExpiry(id, own.withAccessed(session.latestAccessWithoutRewrite()));
             return;
         }
-        // The stored access time can still be earlier than this request's access. That happens if a concurrent request
-        // has just stored its own time, which rewriteAccess considered recent enough. In that case, postpone the expiry
-        // so that the timeout counts from this request's access.
+        // A concurrent request may have just stored its own, earlier access time. If rewriteAccess considered that time
+        // recent enough, this request's access time was not stored. In that case, postpone the session's expiry, so
+        // that the timeout counts from this request's access.
         value.filter(stored -> accessed.isAfter(stored.accessed()))
                 .ifPresent(stored -> postponeExpiry(id, stored.withAccessed(accessed)));
         session.accessSaved(value);

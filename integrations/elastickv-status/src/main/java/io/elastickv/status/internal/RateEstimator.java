@@ -9,9 +9,9 @@ package io.elastickv.status.internal;
  * <p>With each load report, the cluster updates its average as {@code average = decay * previous + (1 - decay) * rate}.
  * This class knows two consecutive averages, and solves the equation for {@code rate}.
  *
- * <p>The cluster updates its average once for each load report, and nodes report only roughly once per second. This
- * class therefore cannot know exactly how many updates lie between two samples. It assumes the fewest updates that are
- * possible in the elapsed time.
+ * <p>The cluster updates its moving average each time a node reports its load, which is only roughly once per second.
+ * When this class reads the average twice, it therefore cannot know exactly how many updates happened in between. It
+ * assumes the fewest updates that are possible in the elapsed time.
  *
  * <p>The estimate is correct for steady traffic and for pauses. When the traffic rises or falls, the estimate can
  * exaggerate the change for one second.
@@ -49,9 +49,10 @@ final class RateEstimator {
     void update(double sample, double seconds) {
         double reports = Math.max(1, Math.floor(seconds - REPORT_DELAY_SECONDS));
         double decay = Math.exp(-reports / AVERAGING_SECONDS);
-        // Skip two kinds of sample that say nothing about the rate. An unchanged average means that no new load report
-        // has arrived. An average that has dropped much faster than the decay allows means that a report was
-        // incomplete. When a hot spot begins, a node leaves its slots out of one report.
+        // Each sample is a moving average from the load reports. Skip two kinds of sample that say nothing about the
+        // rate. If the average is unchanged, no new report has arrived. If the average has dropped much faster than it
+        // can decay, a report was incomplete. When some slots become a hot spot, their node omits these slots from one
+        // report.
         skipped = !skipped && average > 0 && (sample == average || sample < average * decay / 2);
         if (!skipped) {
             double estimate = (sample - decay * average) / (1 - decay);

@@ -12,8 +12,8 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The traffic on the slots over time, which is the data of a heat map. Each sample covers an explicit interval, so that
- * a period without samples remains visible as a gap. Thread-safe.
+ * Records samples of the traffic on the slots over time, for display as a heat map. Each sample stores its start time
+ * and end time, so a period without samples remains visible as a gap. Thread-safe.
  */
 public final class TrafficHistory {
 

@@ -105,9 +105,9 @@ final class Acquisition {
         } else {
             hasQueued = true;
             if (answer == Ticket.WAITING && waitNanos < Tickets.ROUND_NANOS) {
-                // Even if the caller does not want to wait, the shard may queue the request. That happens only if the
-                // permits were already released, and a finishing transaction still occupies them. The permits are
-                // normally free very soon, so wait briefly.
+                // The shard may queue a request even if the caller does not want to wait. That happens only if the
+                // lock's permits have been released, but cannot be handed on until a transaction finishes. The
+                // transaction normally finishes very soon, so wait briefly.
                 giveUpAfter(waitNanos == 0 ? Tickets.ROUND_NANOS : deadlineNanos - store.nanoTime());
             } else if (answer > 0 && waitNanos == 0 && sent.leftNanos() <= sent.leaseNanos / 2) {
                 giveUpAfter(Tickets.ROUND_NANOS);

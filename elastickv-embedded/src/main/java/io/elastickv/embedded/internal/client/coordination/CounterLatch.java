@@ -80,8 +80,9 @@ record CounterLatch(Store store, Bytes key, Watch<Bytes, Bytes> changes, long in
     }
 
     /**
-     * Returns whether the latch is open, and allows enough time for this read even if the caller's waiting time is very
-     * short. If the cluster is unavailable, the result is false, and the caller then waits by watching the counter.
+     * Reads the counter and returns whether the latch is open. The read has its own timeout, so it gets enough time
+     * even if the caller's waiting time is very short. If the cluster is unavailable, the result is false, and the
+     * caller then waits by watching the counter.
      */
     private boolean isOpenNow() {
         try {

@@ -213,8 +213,9 @@ final class LockSession {
     }
 
     /**
-     * Records that a renewal has ended, and schedules the next check for due renewals within {@code pauseNanos}. The
-     * check is needed because an earlier check may have skipped these tickets while the renewal was in flight.
+     * Records that a lease renewal for {@code tickets} (lock requests) has ended. A check for due renewals may have
+     * skipped these tickets while their renewal was in flight. The method therefore schedules another check within
+     * {@code pauseNanos}.
      */
     private void renewalEnded(List<SlotNumber> tickets, long sentNanos, long pauseNanos) {
         claimsOf(tickets).filter(claim -> claim.renewingNanos == sentNanos).forEach(claim -> claim.renewing = false);
@@ -258,8 +259,8 @@ final class LockSession {
     }
 
     /**
-     * Sends one command for items that are sorted by slot. If a split has moved some of the slots to other shards,
-     * further commands are sent for the items in those slots.
+     * Sends all the items, which must be sorted by slot, in one command. After a shard split, the receiving shard may
+     * no longer own all of the items' slots. The items in the moved slots are then sent again in further commands.
      *
      * @param send sends one command and returns the last slot of the shard that applied the command
      */

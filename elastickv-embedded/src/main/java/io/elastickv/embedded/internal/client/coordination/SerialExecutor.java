@@ -18,7 +18,8 @@ final class SerialExecutor implements Executor {
 
     /**
      * The maximum number of tasks that a submitting thread runs before it hands the rest to another thread. The
-     * submitting thread may be an event loop or the timer thread, and lease renewals need both.
+     * submitting thread may be an event loop or the timer thread. Keeping either thread busy for long would delay lease
+     * renewals.
      */
     private static final int MAX_TASKS_PER_CALLER = 256;
 

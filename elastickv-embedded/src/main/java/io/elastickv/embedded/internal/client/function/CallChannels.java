@@ -18,13 +18,13 @@ import java.util.Map;
  * Assigns a {@link CallId} to each function call that this node sends to another node. The ID places the call in a
  * <em>channel</em>, which is a group of calls whose results are stored in one entry.
  *
- * <p>Each call stores its result in an entry that several calls share. This sharing could make unrelated calls
- * conflict. Calls therefore share an entry only if they have the same first key, in which case they wait for each other
- * anyway.
+ * <p>The results of several function calls are stored in one shared entry. If unrelated calls shared an entry, their
+ * writes to that entry could conflict. Calls therefore share an entry only if their first key is the same. Calls with
+ * the same first key wait for each other anyway.
  *
- * <p>The result of a function call normally stays stored until a later call reuses the entry that holds the result.
- * Large results in many slots could fill the replicas' memory in the meantime. This class therefore also selects the
- * results that must be removed earlier. Thread-safe.
+ * <p>The result of a function call is stored in an entry, and normally stays there until a later call reuses the entry.
+ * Until then, large results in many slots could fill the replicas' memory. To prevent this, the class also selects
+ * results to be removed without waiting for a later call. Thread-safe.
  */
 final class CallChannels {
 
@@ -48,8 +48,9 @@ final class CallChannels {
     /**
      * The results that an idle channel has left in the cluster.
      *
-     * @param id the call ID to send with the request that removes the results. The ID tells which group of calls
-     *     (channel) is meant, and states that all earlier calls of that group have ended.
+     * @param id the call ID to send with the request that removes the stored results. The ID identifies the group of
+     *     calls (the channel) that produced the results. The ID also tells the receiver that all earlier calls of that
+     *     group have ended.
      * @param bytes an upper bound for the size of the results
      */
     record StoredResults(int slot, CallId id, long bytes) {}

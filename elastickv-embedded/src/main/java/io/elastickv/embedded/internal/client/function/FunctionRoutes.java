@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A function call normally runs on the leader of the shard that owns the call's first key. Two calls with the keys
  * (a, b) and (b, a) may thus run on different nodes and conflict with each other.
  *
- * <p>While the calls of a function are conflicting, this class sends them all to the same node: the leader of slot 0.
- * Calls that use only one slot are not redirected.
+ * <p>While calls of one function conflict with each other, this class sends them all to the same node: the leader of
+ * the shard that owns slot 0. Calls that use only one slot are not redirected.
  *
  * <p>The choice of node affects only speed, not correctness. Thread-safe.
  */

@@ -133,9 +133,9 @@ final class RoutedCall {
                     + " or on the leader of the key's shard; register the function on every node"));
             return;
         }
-        // A call ID keeps a call from taking effect twice. A local run needs an ID only if the call was sent to another
-        // node before and may still take effect there. Retries of the local commit are already deduplicated by the
-        // client session.
+        // A call ID keeps a call from taking effect twice. Running the call on this node needs an ID in only one case:
+        // the call was sent to another node earlier and may still take effect there. Retries of this node's own commit
+        // need no ID, because the client session already deduplicates them.
         Futures.consume(node.runner.run(nextCopy(inDoubt), blocking), this::finish, this::fail);
     }
 

@@ -69,8 +69,8 @@ final class AgeSample {
      * Returns whether the entries added so far are representative of the whole map. The result is false if one sampled
      * slot holds too many of the entries, or if the number of entries is far from {@code expected}.
      *
-     * <p>The comparison with {@code expected} also detects a crowded slot outside the sample. Hash tags can put many of
-     * the map's keys into one such slot. The sampled slots then hold fewer entries than expected.
+     * <p>Hash tags can put many of the map's keys into a single slot that was not sampled. The sampled slots then hold
+     * fewer entries than {@code expected}, so this method detects that uneven distribution too.
      *
      * @param expected the number of entries that the sampled slots would hold if all slots held the same number
      */
@@ -84,8 +84,9 @@ final class AgeSample {
      * <p>Write times are known only roughly, as time intervals (see {@link WriteTimeline}). The predicate accepts whole
      * intervals, oldest first, until only a part of the next interval is needed.
      *
-     * <p>Within one time interval, the order of writes is known only for writes of the same shard. So if 30 % of an
-     * interval's entries are needed, the predicate accepts the oldest 30 % of each shard's entries in that interval.
+     * <p>Entries written in the same time interval can be ordered by age only if they belong to the same shard. Suppose
+     * that 30 % of an interval's entries are needed to reach {@code count}. The predicate then accepts, from each
+     * shard, the oldest 30 % of the entries in that interval.
      */
     Predicate<Age> oldest(long count, long size) {
         if (sample.isEmpty()) {

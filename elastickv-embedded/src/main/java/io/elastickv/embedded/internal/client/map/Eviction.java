@@ -102,8 +102,9 @@ final class Eviction {
      * Samples the ages of the entries. Normally only the first few slots of each shard are read. These slots are a
      * random sample, because hashing spreads the keys evenly over all slots.
      *
-     * <p>Keys with the same hash tag (the part of a key in braces) share one slot, so the keys may be spread unevenly.
-     * If the first slots show an uneven spread, the other slots are read too.
+     * <p>Keys with the same hash tag (the part of a key in braces) share one slot, so the keys may be spread unevenly
+     * over the slots. If the sample from each shard's first few slots shows an uneven spread, the remaining slots are
+     * read too.
      */
     private CompletableFuture<AgeSample> sample(long size) {
         double share = Math.min(1, Math.max(LEAST_SAMPLED_SHARE, (double) AgeSample.CAPACITY / size));

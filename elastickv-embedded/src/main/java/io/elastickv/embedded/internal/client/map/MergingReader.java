@@ -36,8 +36,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Each run (one shard's sorted stream) buffers one page of entries. A run requests its next page only when its
  * buffer is empty, so no entry is read twice.
  *
- * <p>The buffers share a memory budget. If a value is larger than one buffer's share, the page contains only the key.
- * When that key is next in order, the reader fetches the value with an extra request.
+ * <p>The buffers for the pages read from the shards share one memory budget. If a value exceeds one buffer's share, the
+ * page contains the key without the value. When that key is next in order, the reader fetches the value with an extra
+ * request.
  */
 final class MergingReader implements RangeSource.Reader {
 
@@ -164,9 +165,9 @@ final class MergingReader implements RangeSource.Reader {
     }
 
     /**
-     * Returns the query for the next page of a run, which is one shard's sorted stream of entries. The first page is a
-     * little larger than the run's share of the wanted entries. Later pages are larger, because every page makes the
-     * shard search all slots of the run.
+     * Returns the query for the next page of a run, which is one shard's sorted stream of entries. The first page has a
+     * little more than {@code wanted / allRuns} entries. Every page makes the shard search all slots of the run, so
+     * later pages are larger to save searches.
      */
     private RangeQuery.MapPage nextQuery(Run run, int wanted, int allRuns) {
         long share = Math.min(wanted, MIN_RUN_ENTRIES + 5L * wanted / (4L * allRuns));

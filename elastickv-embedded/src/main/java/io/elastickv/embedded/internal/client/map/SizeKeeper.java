@@ -22,8 +22,9 @@ final class SizeKeeper {
      * The minimum for {@link #slack}. The slack is the number of entries by which the map's estimated size may exceed
      * the maximum before writers must wait.
      *
-     * <p>Between two counts of the entries, the size estimate assumes that every write adds an entry. With too little
-     * slack, even writers that only replace entries would have to wait for the next count.
+     * <p>Until the map's entries are next counted, the size estimate assumes that every write adds an entry. Writes
+     * that only replace entries therefore raise the estimate too. If the estimate could exceed the maximum by too
+     * little, even those writes would have to wait for the next count.
      */
     private static final long LEAST_SLACK = 1_000;
 

@@ -107,9 +107,9 @@ public sealed class StoreMap<K, V> implements TransactionalMap<K, V> permits Sto
     }
 
     /**
-     * Returns a future with the outcome of {@code write} that also waits for eviction to make room. When the write has
-     * ended, this method reports the write to {@link #written}. A failed write is reported too, because the write may
-     * have been applied.
+     * Returns a future that waits first for {@code write}, and then for eviction to make room in the map. The future
+     * has the same outcome as {@code write}. When the write has ended, this method reports it to {@link #written}. A
+     * failed write is reported too, because it may have been applied anyway.
      */
     <T> CompletableFuture<T> bounded(Store by, int entries, CompletableFuture<T> write) {
         if (bound == null) {

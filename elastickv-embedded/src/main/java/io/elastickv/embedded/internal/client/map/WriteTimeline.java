@@ -28,9 +28,9 @@ final class WriteTimeline {
     record Period(int mark, int shard) {}
 
     /**
-     * A record of the version that each shard had reached at one time. {@code versions[i]} is the version of the shard
-     * whose slot range ends at {@code lastSlots[i]}. {@code number} is the number of marks that were created earlier,
-     * including dropped marks.
+     * A mark records the version that each shard had reached at one moment. {@code versions[i]} is the version of the
+     * shard whose slot range ends at {@code lastSlots[i]}. {@code number} counts the marks that were created before
+     * this mark, including marks that have since been dropped.
      */
     private record Mark(long number, int[] lastSlots, long[] versions) {
         int runOf(int slot) {
@@ -79,8 +79,8 @@ final class WriteTimeline {
     }
 
     /**
-     * Appends a mark (a recording of the shards' versions). If there are too many marks, one is dropped, which joins
-     * the time intervals before and after that mark into one interval.
+     * Appends a mark, which records every shard's version at one moment. The marks divide time into intervals. If there
+     * are too many marks, the method drops one mark, and the two intervals next to that mark become one.
      *
      * <p>When two time intervals must be joined, the method picks the neighboring pair that is shortest in relation to
      * its age. Recent intervals thus stay short, and old intervals grow.

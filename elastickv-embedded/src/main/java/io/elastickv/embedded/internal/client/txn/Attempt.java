@@ -88,8 +88,9 @@ final class Attempt implements AutoCloseable {
     }
 
     /**
-     * Returns the time that the leader of a key's shard has reported. If the leader has reported no time, returns this
-     * node's time, corrected by the result of {@link #measureLeaderClock} if there is one.
+     * Returns the time as reported by the leader of the key's shard. If that leader has reported no time, returns this
+     * node's time. If {@link #measureLeaderClock} has measured a clock difference, this node's time is first corrected
+     * by that difference.
      */
     long leaderMillis(Bytes key) {
         long reported = draft.reads.leaderMillis(key);
@@ -111,8 +112,8 @@ final class Attempt implements AutoCloseable {
     /**
      * Measures how far the clock of a shard's leader differs from this node's clock. Blocks at most once per attempt.
      *
-     * <p>Before cluster version 3, queries do not report the leader's clock. This method therefore reads a key that has
-     * an expiry, and subtracts the remaining time to live from the expiry time.
+     * <p>Before cluster version 3, query results do not include the leader's current time. This method therefore reads
+     * a key that has an expiry. The key's expiry time minus its remaining time to live is the leader's current time.
      */
     void measureLeaderClock(Bytes expiringKey, long callDeadlineNanos) {
         if (leaderClockOffset.isEmpty() && !store.isActive(ClusterVersion.THIRD)) {
@@ -204,9 +205,9 @@ final class Attempt implements AutoCloseable {
     /**
      * Ends the attempt as if it had found a conflict.
      *
-     * <p>Several transactions can run one after another in one attempt, and are then committed together. Some
-     * transactions are not allowed to see uncommitted data. This method is called when one of them tries to read data
-     * that an earlier transaction of the attempt has written.
+     * <p>Several transactions can run one after another in one attempt, and are then committed together. Until that
+     * commit, the writes of the earlier transactions are uncommitted. This method is called when a transaction tries to
+     * read those writes, although it is allowed to see only committed data.
      */
     void abortSharing() {
         conflicted = true;
@@ -229,8 +230,9 @@ final class Attempt implements AutoCloseable {
     /**
      * Fetches keys into the draft's snapshot, and blocks until the keys have arrived.
      *
-     * <p>The calling thread itself adds the answers to the draft. If the thread is interrupted, answers that arrive
-     * later are simply dropped. This matters because another transaction may be using the draft by then.
+     * <p>Only the calling thread adds the fetched values to the draft (the transaction's uncommitted state). If that
+     * thread is interrupted, values that arrive later are dropped. Late values therefore cannot change a draft that
+     * another transaction may be using by then.
      */
     private boolean fetch(List<Bytes> keys, int maxValueBytes, long callDeadlineNanos) {
         CallbackBatcher.beforeBlocking();
@@ -268,9 +270,9 @@ final class Attempt implements AutoCloseable {
     /**
      * Takes a shared lock on a key interval.
      *
-     * <p>A shared lock alone would let many attempts read the interval at once, although only one of them could commit
-     * its writes. This method therefore first locks a special key that stands for the whole partition. The attempts
-     * then run one after another.
+     * <p>If transaction attempts took only a shared lock, many attempts could read the key interval at once, but only
+     * one could commit its writes. This method therefore first locks a special key that stands for the interval's whole
+     * partition. That lock makes the attempts run one after another.
      */
     private boolean lockRange(KeyInterval keys) {
         List<Bytes> partition = List.of(UnsafeBytes.wrap(RangeReads.slotKey(keys)));

@@ -40,8 +40,9 @@ final class CallBatch {
     private static final long MAX_RUNNING_NANOS = 20_000_000L;
 
     /**
-     * A transaction that has had conflicts may be committed together with other calls only if it stays within these
-     * limits. The reason is that the other calls have to wait while the transaction's code runs.
+     * After conflicts, a transaction may be committed together with other calls, which must then wait while the
+     * transaction's code runs. This is allowed only if the transaction stays within this limit on running time and the
+     * following limit on the number of keys.
      */
     private static final long MAX_SHARED_BODY_NANOS = 5_000_000L;
 
@@ -187,9 +188,9 @@ final class CallBatch {
      * <ul>
      *   <li>The batch has already fetched the call's keys.
      *   <li>The batch's deadline is not much earlier than the call's deadline.
-     *   <li>The call cannot return outdated values. A call that arrived no later than the batch's initial calls is
-     *       safe, because the values were fetched after its arrival. A later call is safe only if the batch is certain
-     *       to end with a commit, which validates all reads.
+     *   <li>There is no risk that the call returns outdated values. If the call arrived no later than the batch's
+     *       initial calls, the batch fetched the values after that arrival, so there is no risk. If the call arrived
+     *       later, the batch must be certain to end with a commit, because a commit validates all reads.
      * </ul>
      */
     private boolean isPreparedFor(QueuedCall<?> call) {
@@ -218,9 +219,9 @@ final class CallBatch {
     }
 
     /**
-     * Reports that a call has ended, for example by a timeout. If the batch is still waiting for that call's code to
-     * return, the batch is abandoned. The code may never return, or may keep changing the batch's uncommitted writes.
-     * The other calls therefore start again in a new attempt.
+     * Reports that one of this batch's calls has ended, for example by a timeout. If that call's code is still running,
+     * the code may never return, or may keep changing the batch's uncommitted writes. In that case the batch is
+     * abandoned, and its other calls start again in a new attempt.
      */
     void callEnded(QueuedCall<?> call) {
         if (running.compareAndSet(call, null)) {
@@ -265,9 +266,9 @@ final class CallBatch {
     }
 
     private void retryWithout(Fence lost) {
-        // Fail only the first call that required the lost lock, and run the other calls again. The other calls may have
-        // seen the first call's writes, which are now discarded. In the new run they may act differently and not need
-        // the lock.
+        // Several calls in this batch may depend on the lock that was lost. Fail only the first of them, and run all
+        // other calls again. Those calls may have seen the failed call's writes, which are now discarded. Without those
+        // writes, the calls may act differently and not need the lock.
         calls.stream()
                 .filter(call -> call.fences().contains(lost))
                 .findFirst()

@@ -204,8 +204,9 @@ public final class CallExecutor {
             onEnd.run();
             remove(call);
             CallBatch batch = call.batch;
-            // Clear the reference to avoid a leak. Application code that never returns keeps the calls of its batch
-            // reachable. Through this field, those calls would keep later batches reachable too.
+            // Clear call.batch to avoid a memory leak. If application code never returns, all calls in that code's
+            // batch stay reachable. If those calls still referred to later batches through this field, the later
+            // batches would stay reachable too.
             call.batch = null;
             if (batch != null) {
                 batch.callEnded(call);

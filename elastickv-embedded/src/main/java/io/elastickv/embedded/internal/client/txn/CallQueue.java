@@ -40,8 +40,8 @@ final class CallQueue {
     private int batchesWithoutGathering;
 
     /**
-     * The backoff for waits that bring too few new calls. After the next such wait, this many batches start without
-     * waiting. The number roughly doubles with each such wait in a row.
+     * A batch may wait for more calls before it starts. If too few calls arrive during the next wait, this many later
+     * batches start without waiting. The number roughly doubles with each unsuccessful wait in a row.
      */
     private int nextPause;
 
@@ -98,8 +98,9 @@ final class CallQueue {
     }
 
     /**
-     * Records that a call has arrived. Between two batches, the queue may be waiting for a certain number of new calls.
-     * If this call completes that number, returns the object that represents the wait. Otherwise returns null.
+     * Records that a call has arrived. After a batch of calls has finished, the queue may wait briefly for as many new
+     * calls as the batch has answered. If this call is the last of the awaited calls, returns the {@code Gathering}
+     * that represents the wait. Otherwise returns null.
      */
     @Nullable
     Gathering callArrived() {

@@ -6,9 +6,8 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * The information gained from the failed attempts of a transaction, or of a queue of calls. The history decides whether
- * the next attempt takes locks. The history also selects the keys that the next attempt locks and fetches in advance.
- * Immutable.
+ * Records what the failed attempts to run a transaction, or a queue of function calls, have revealed. This history
+ * decides whether the next attempt takes locks, and which keys that attempt locks and fetches in advance. Immutable.
  *
  * @param id identifies the series of attempts
  * @param beganMillis the start of the first attempt
@@ -42,8 +41,9 @@ record ConflictHistory(
         Set<Bytes> read = new LinkedHashSet<>(draft.readKeys);
         Set<Bytes> written = new LinkedHashSet<>(draft.writtenKeys());
         if (!complete) {
-            // The transaction's code was cut short, so its writes are not all known. Assume that the code writes every
-            // key that it has read, unless the previous attempt showed that the key is only read.
+            // The transaction's code did not run to its end, so some of its writes may be unknown. Assume that the code
+            // would have written every key that it read. Leave out the keys that the previous attempt read but did not
+            // write.
             read.stream().filter(key -> !isOnlyRead(key)).forEach(written::add);
             if (readKeys.size() + writtenKeys.size() <= 2 * Transaction.MAX_KEYS) {
                 read.addAll(readKeys);

@@ -74,9 +74,9 @@ public final class Coordinator {
     /**
      * Applies all steps atomically if all requirements are met. The future completes on an event loop.
      *
-     * @return normally a {@link CommandResult.BatchDone} with the results of the steps in the primary slot, which is
-     *     the slot that records the commit. If the attempt had to yield to another transaction or was aborted, nothing
-     *     was changed. The result is then {@link CommandResult.Blocked} or {@link TransactionResult.Decided}.
+     * @return normally a {@link CommandResult.BatchDone} with the results of the steps in the primary slot (the slot
+     *     that records the commit). If this attempt to commit lost a conflict with another transaction or was aborted,
+     *     nothing was changed. The result is then {@link CommandResult.Blocked} or {@link TransactionResult.Decided}.
      */
     public CompletableFuture<CommandResult> commit(SlotBatches batches) {
         List<Part> parts = batches.parts();

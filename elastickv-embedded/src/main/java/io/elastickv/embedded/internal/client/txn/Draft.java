@@ -22,9 +22,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The uncommitted state of one transaction attempt. Several calls can run in turn on one draft, and each call sees the
- * writes of the calls before it. The draft holds the keys that the calls have read and the writes of the finished
- * calls. Only one thread at a time may use an instance.
+ * A draft is the uncommitted state of one attempt to run a transaction. Several calls of transactions or functions can
+ * share one draft. The calls run in turn, and each call sees the writes of the calls before it. The draft holds the
+ * keys that the calls have read, and the writes of the finished calls. Only one thread at a time may use a draft.
  *
  * <p>If several calls write the same key, each write is committed as a separate step, so that watches see every change.
  * Overwritten writes can be left out only if the key is known to have no watch.
@@ -121,9 +121,9 @@ final class Draft {
     }
 
     /**
-     * Returns whether the draft writes a key that may already be expired when the commit is applied. Until the commit,
-     * it is unknown whether that key exists. A further call could not get a reliable answer for the key, so further
-     * calls must wait for the next draft.
+     * Returns whether this draft (the uncommitted state of a transaction) writes a key that may have expired by the
+     * time the commit is applied. Until the commit, it is unknown whether that key exists. Another call that ran on
+     * this draft could not read the key reliably, so further calls must wait for the next draft.
      */
     boolean hasImminentExpiry() {
         return hasImminentExpiry;
@@ -139,11 +139,12 @@ final class Draft {
     }
 
     /**
-     * Returns the batches that commit the draft's writes. The batches apply only if the data that was read is
-     * unchanged, and if the locks that the calls require (the fences) are still held.
+     * Returns the batches that commit the writes collected in this draft. The batches apply only under two conditions.
+     * The data that was read must be unchanged. Every lock that a call has required (a fence) must still be held.
      *
-     * @param isProbablyUnwatched selects the keys that probably have no watch. For such a key, a put is left out if the
-     *     key's next write is another put. To be safe, the commit then also checks that the key has no watch.
+     * @param isProbablyUnwatched selects the keys that probably have no watch. If two consecutive writes to such a key
+     *     are both puts, the first put is left out. A watch would miss that put, so the commit then also checks that
+     *     the key has no watch.
      */
     SlotBatches toBatches(Predicate<Bytes> isProbablyUnwatched) {
         SlotBatches batches = new SlotBatches();
@@ -160,8 +161,8 @@ final class Draft {
     /**
      * Returns the steps without redundant puts. A put is redundant if the next step for the same key is another put.
      *
-     * <p>Omitting a put never loses an expiry. If a later put asks to keep the key's expiry, the expiry of the earlier
-     * put has already been copied into the later put.
+     * <p>Omitting an overwritten put is safe even if the next put asks to keep the key's expiry. In that case, the next
+     * put already contains a copy of the omitted put's expiry.
      */
     private Collection<Command.Step> withoutOverwrittenPuts(Predicate<Bytes> mayOmit) {
         if (steps.size() == latestWrites.size()) {

@@ -8,8 +8,8 @@ import java.util.Collection;
  * an answer. If the next batch started at once, those calls would just miss the batch, and each batch would serve only
  * half of the callers.
  *
- * <p>The wait ends when as many new calls have arrived as the previous batch answered. The wait lasts at most as long
- * as the previous batch took. Guarded by the lock of the {@link CallExecutor}.
+ * <p>If the previous batch answered n calls, the wait for the next batch ends when n new calls have arrived. The wait
+ * never lasts longer than the previous batch took. This object is guarded by the lock of the {@link CallExecutor}.
  */
 final class Gathering {
 
@@ -18,8 +18,9 @@ final class Gathering {
     final CallQueue queue;
 
     /**
-     * The keys that the calls of the previous batch declared. The same callers are expected to call again with these
-     * keys. The keys therefore stay assigned to the queue during the wait, so that the new calls join this queue.
+     * The keys that were declared by the previous batch of transaction calls. The same callers are expected to call
+     * again with these keys. While the queue waits for those new calls, the keys stay assigned to the queue, so that
+     * the new calls join the same queue.
      */
     final Collection<Bytes> keys;
 

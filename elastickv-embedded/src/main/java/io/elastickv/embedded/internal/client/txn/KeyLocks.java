@@ -73,9 +73,9 @@ final class KeyLocks implements AutoCloseable {
     /**
      * Locks keys until the attempt commits or {@link #close} is called.
      *
-     * <p>The attempt's first call of this method visits the shards one after another, and waits in each shard until the
-     * keys are free. A later call may have to give up instead of waiting, because the attempt already holds locks and
-     * waiting could cause a deadlock.
+     * <p>When a transaction attempt first calls this method, the method visits the shards one after another, and waits
+     * in each shard until the keys are free. In later calls, the attempt already holds locks, so waiting could cause a
+     * deadlock. A later call may therefore have to give up instead of waiting.
      *
      * @param isOnlyRead selects the keys that are locked for {@link Purpose#READ}
      * @return a future that completes on an event loop, with false if the attempt must yield to another transaction

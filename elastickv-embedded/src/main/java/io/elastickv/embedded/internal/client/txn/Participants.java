@@ -80,8 +80,8 @@ final class Participants {
     }
 
     /**
-     * Sends one command for each group, in parallel. If a shard rejects a group because it does not own all the group's
-     * slots, the group is divided and the parts are sent again.
+     * Sends one command for each group of items, in parallel. A shard rejects the command if it does not own the slots
+     * of all items in the group. The group is then divided, and the parts are sent again.
      *
      * @return the results of the commands that were not rejected
      */

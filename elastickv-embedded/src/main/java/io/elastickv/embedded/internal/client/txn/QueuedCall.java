@@ -52,8 +52,9 @@ final class QueuedCall<T extends @Nullable Object> {
     private final List<Bytes> keysOfCaller;
 
     /**
-     * The kind of this call. A transaction that declared no keys starts by running alone. After conflicts, it may move
-     * to the queue for the keys that it used. This field and {@link #keys} then change.
+     * The kind of this call. If a transaction declared no keys, it first runs without being batched with other calls.
+     * After conflicts, it may join the queue of calls for the keys that it used. This field and {@link #keys} then
+     * change.
      */
     volatile Kind kind;
 
@@ -107,8 +108,9 @@ final class QueuedCall<T extends @Nullable Object> {
      * Returns whether the call is queued under keys that were learned from an earlier attempt, because the caller
      * declared no keys.
      *
-     * <p>If the caller declared no keys, the call must never see uncommitted writes. The call can therefore run in a
-     * batch only if the batch's earlier calls have not written any key that the call uses.
+     * <p>A call whose caller declared no keys must never see uncommitted writes. The calls of a batch commit together,
+     * so the writes of earlier calls are still uncommitted. The call can therefore join a batch only if those calls
+     * wrote none of the keys that it uses.
      */
     boolean hasLearnedKeys() {
         return kind.isShared() && keysOfCaller.isEmpty();

@@ -41,12 +41,11 @@ import org.jspecify.annotations.Nullable;
  * The keys and ranges that a transaction attempt has read. Together, the reads form a consistent <em>snapshot</em>:
  * there is one point in time at which all the keys had the values that were read (ADR 0044).
  *
- * <p>Reading a further key takes only one request if the key's last change is older than the snapshot. The key's
- * current value is then also its value in the snapshot.
+ * <p>All reads of a transaction attempt must reflect one point in time, the snapshot. If a newly read key last changed
+ * before that time, its current value is also its value in the snapshot. The read then takes only one request.
  *
- * <p>A newly read key may have changed after the time of the snapshot. The time of that read then becomes the new time
- * of the snapshot. The shards are asked again, to confirm that the keys read earlier still had the same values at the
- * new time.
+ * <p>If a newly read key has changed since the time of the snapshot, the snapshot moves forward to the time of the new
+ * read. The shards are then asked to confirm that the keys read earlier still had the same values at the new time.
  *
  * <p>Only one operation at a time may use an instance. After an operation has reported a conflict, the instance must
  * not be used any more.
@@ -190,11 +189,12 @@ final class ReadSet {
     }
 
     /**
-     * Performs the transaction's first read without fetching the values. Only the metadata of the keys is fetched. This
-     * method is needed only before cluster version 3, when the values are too large for one response.
+     * Performs the transaction's first read, but fetches only the metadata of the keys and not their values. This
+     * method is needed only if the cluster version is below 3 and the values are too large for one response.
      *
-     * <p>To detect concurrent writes, the method reads the metadata twice and yields false if the two reads differ.
-     * This check misses a key that changes and then changes back, so the commit must still validate the keys.
+     * <p>To detect concurrent writes, this method reads the keys' metadata twice. If the two reads differ, the returned
+     * future completes with false. The comparison misses a key that changes and then changes back, so the transaction
+     * must still validate the keys when it commits.
      */
     CompletableFuture<Boolean> readMetadata(Store store, List<Bytes> wanted) {
         long deadlineNanos = store.deadlineNanos();

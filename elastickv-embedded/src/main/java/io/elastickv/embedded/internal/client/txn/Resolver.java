@@ -26,8 +26,9 @@ import java.util.function.Supplier;
  *
  * <ul>
  *   <li>If the transaction has committed, the leader of the primary slot finishes the transaction.
- *   <li>If the transaction is undecided, the leader of a shard with prepared writes records an abort in the primary
- *       slot. That leader then discards the prepared writes in its own shard.
+ *   <li>If the transaction is undecided, the leader of a shard that holds its prepared writes aborts it. That leader
+ *       first records the abort in the primary slot, which stores the transaction's outcome. The leader then discards
+ *       the prepared writes in its own shard.
  * </ul>
  *
  * <p>It is safe to resolve a transaction whose coordinator is still alive. At worst, the current attempt is aborted and
@@ -86,8 +87,9 @@ public final class Resolver {
     }
 
     /**
-     * Sends an empty heartbeat through the shard's log. Once that probe has been applied, all earlier heartbeats have
-     * been applied too. Cluster version 2 has no heartbeats, so in that version the probe ends at once.
+     * Sends a probe, which is an empty transaction heartbeat, through the shard's log. Once the probe has been applied,
+     * all earlier heartbeats have been applied too. Cluster version 2 has no transaction heartbeats, so in that version
+     * nothing is sent and the probe completes at once.
      */
     private void probe(List<PreparedTransactions.Prepared> suspects, long startNanos) {
         CompletableFuture<?> applied = store.isActive(ClusterVersion.THIRD)

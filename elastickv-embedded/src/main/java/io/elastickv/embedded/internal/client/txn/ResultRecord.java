@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * The internal entry that stores the latest results for one channel, which is a group of function calls (see
- * {@link CallId}). The entry ensures that a call takes effect only once, even if the call is sent again.
+ * The internal entry that stores the latest results for one group of function calls. Such a group is called a channel
+ * (see {@link CallId}). The stored results ensure that a call takes effect only once, even if the call is sent again.
  *
  * <p>A function's result is written to this entry in the same commit as the function's writes. A later retry finds the
  * result and does not run the function again. If a retry runs concurrently with the original call, both read and write
@@ -86,9 +86,9 @@ final class ResultRecord {
             return known;
         }
         CallResult result = run(transaction, body);
-        // A call without writes can safely run again, so its result is normally not stored. A retry stores its result
-        // even without writes. The original call may merely be delayed, and might write when it finally runs. If the
-        // original call finds the retry's result, it does not run.
+        // A call without writes can safely run again, so its result is normally not stored. A retry is the exception.
+        // The original call may merely be delayed, and might write when it finally runs. A retry therefore always
+        // stores its result. If the original call arrives later, it finds that result and does not run.
         if (!transaction.hasWrites() && !id.repeated()) {
             return new CallResult(result.status(), result.value(), false);
         }

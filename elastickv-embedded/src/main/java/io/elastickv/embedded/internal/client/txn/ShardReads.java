@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * The reads that a transaction has made in consecutive slots of one shard. The class also tracks up to which version of
  * the shard each read is known to be valid.
  *
- * <p>Each answer of the shard lists short hashes of the keys that have changed since the previous answer. A read whose
- * hash is not on the list is still valid. A read whose hash is on the list may have changed, and is called
- * <em>doubtful</em>. A later query checks each doubtful read individually.
+ * <p>Each answer from the shard lists short hashes of the keys that have changed since the previous answer. If the hash
+ * of a key that the transaction has read is not listed, the read is still valid. If the hash is listed, the key may
+ * have changed, and the read is called <em>doubtful</em>. A later query checks each doubtful read individually.
  */
 final class ShardReads {
 
@@ -43,8 +43,8 @@ final class ShardReads {
     private int lastSlot;
 
     /**
-     * The reads by fingerprint, which is a number made of a key's slot and a short hash of the key. Range reads use the
-     * special fingerprint that stands for the whole slot.
+     * The recorded reads, grouped by fingerprint. A fingerprint is a number that combines a key's slot with a short
+     * hash of the key. Range reads are stored under a special fingerprint that stands for the whole slot.
      */
     private final NavigableMap<Integer, List<RecordedRead>> reads = new TreeMap<>();
 
@@ -154,9 +154,9 @@ final class ShardReads {
     /**
      * Returns the next query for a cluster in which the third version is active.
      *
-     * @param confirming true if the time of the snapshot has changed, so that the query must check all earlier reads
-     *     that may be outdated. If false, the query checks those reads only if there are few of them. The checks are a
-     *     precaution, because the answer may change the time of the snapshot.
+     * @param confirming whether the query must check all earlier reads that may be outdated. Pass true if the point in
+     *     time of the transaction's snapshot has changed. If false, the query checks those reads only if there are few
+     *     of them, as a precaution in case its answer changes that point in time.
      */
     Request request(List<byte[]> keys, int maxValueBytes, RangeQuery.@Nullable Page page, boolean confirming) {
         boolean doubtAll = reads.size() <= FEW_READS || version == NO_VERSION;

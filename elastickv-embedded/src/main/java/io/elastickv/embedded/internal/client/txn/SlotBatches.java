@@ -20,9 +20,9 @@ import java.util.Map;
  *
  * <p>A key may have several steps, which run in order.
  *
- * <p>Only the primary slot, which records the commit, may have increments and conditional puts or deletes. A restore
- * from a backup may have to apply the steps of the other slots. The restore does not know the versions of the keys, so
- * those steps must be plain puts and deletes.
+ * <p>Increments and conditional puts or deletes are allowed only in the primary slot, which records the commit. In all
+ * other slots, the transaction's writes must be plain puts and deletes. The reason is that a restore from a backup may
+ * have to apply those writes, without knowing the versions of the keys.
  */
 public final class SlotBatches {
     private final Map<Integer, Command.AtomicBatch> bySlot = new LinkedHashMap<>();

@@ -32,8 +32,9 @@ final class SlotObservations {
     /**
      * Converts an answer of cluster version 2, and drops the values that the caller does not want to keep in memory.
      *
-     * <p>An answer of version 2 does not say when a key expired or got a new expiry. It is thus unknown for how long a
-     * key has been unchanged, so {@code unchangedSince} is set to {@link Long#MAX_VALUE}.
+     * <p>In cluster version 2, a shard's answer to a read does not say when a key expired or got a new expiry time.
+     * This method therefore cannot tell since when a key has been unchanged, and sets {@code unchangedSince} to
+     * {@link Long#MAX_VALUE}.
      */
     private static Found asValues(Observed answer, int maxValueBytes) {
         List<KeyState> values = new ArrayList<>();

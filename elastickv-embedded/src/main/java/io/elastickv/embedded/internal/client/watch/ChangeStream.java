@@ -38,8 +38,8 @@ final class ChangeStream<K, V> {
     private static final long REGROUP_NANOS = 600_000_000_000L;
 
     /**
-     * The number of times that a watch's long polls may be divided before the watch replaces them with one poll per
-     * shard. Reaching this number triggers the replacement early, before {@link #REGROUP_NANOS} has passed.
+     * Limits how often a watch's long polls may be split in two because slots have moved. After this many splits, the
+     * watch replaces all its polls with one poll per shard, without waiting for {@link #REGROUP_NANOS} to pass.
      *
      * <p>A long poll waits for changes in a range of slots. When some of those slots move to another shard, the poll is
      * divided in two. A shard merge moves slots in many steps, and therefore causes many divisions.
@@ -246,13 +246,14 @@ final class ChangeStream<K, V> {
         } else if (progress.isStepDue(source.slot())) {
             pollEachShard(progress.endStep(source.slot()), source.slot() - 1);
             retry(this::now, later -> {
-                // In the slots whose entries are still to be sent, skip all changes up to the current position,
-                // "later". The subscriber misses nothing: those entries are read afterwards, so they already reflect
-                // the skipped changes.
+                // The current entries of some slots have not been sent to the subscriber yet. For those slots, skip all
+                // changes up to the current position (the variable "later"). The subscriber misses nothing: the entries
+                // are read afterwards, so they already reflect the skipped changes.
                 //
-                // The next few slots are an exception. A node of the previous release lists the keys of several slots
-                // at once, so it may have listed those slots already. A key that was created afterwards is missing from
-                // the list. The subscriber learns of that key only through its change, which must not be skipped.
+                // Do not skip the changes in the next few slots. A node that runs the previous release lists the keys
+                // of several slots at once, so it may have listed these slots already. A key that was created after
+                // that listing is missing from the list. The subscriber can learn of such a key only from the change
+                // that created it.
                 int first = EntryPage.nextRelistableSlot(source.slot());
                 later.within(first, KeySlot.COUNT).forEach(range -> cursor = cursor.with(range));
                 sendState(

@@ -48,9 +48,9 @@ public record EntryPage(
         CompletableFuture<EntryPage> read(Store store);
 
         /**
-         * Returns a page reader that scans {@code firstSlot} and all higher slots afresh. This reader may already hold
-         * a list of keys for those slots, which lacks any keys that were created since. The returned reader discards
-         * that part of the list, and so finds the new keys too.
+         * Returns a new page reader that lists the keys of {@code firstSlot} and all higher slots again. The current
+         * reader may have listed those keys in advance, and would then miss keys that were created later. The new
+         * reader discards the old list for those slots, and so finds the later keys too.
          *
          * @param firstSlot a result of {@link EntryPage#nextRelistableSlot} for this source's slot
          * @param random chooses the ID of the new scan
@@ -125,9 +125,9 @@ public record EntryPage(
      * Returns the first slot after {@code slot} that the scan has certainly not looked at yet. A scan can look ahead,
      * by listing the keys of a whole group of slots at once. The result is the first slot of the next group.
      *
-     * <p>Only a node of the previous release looks ahead in this way. Such a node may answer a scan during a rolling
-     * upgrade. The node lists the keys of {@link #SLOTS_LISTED_TOGETHER} slots at once, and serves the following pages
-     * from that list.
+     * <p>A scan looks ahead only if a node of the previous release answers the scan, which can happen during a rolling
+     * upgrade. Such a node lists the keys of {@link #SLOTS_LISTED_TOGETHER} slots at once, and serves the scan's
+     * following pages from that list.
      */
     static int nextRelistableSlot(int slot) {
         return (slot / SLOTS_LISTED_TOGETHER + 1) * SLOTS_LISTED_TOGETHER;

@@ -14,8 +14,9 @@ final class PollPace {
      * A watch counts as busy when it receives this many changes within {@link #WINDOW_NANOS}. A busy watch pauses
      * before its next poll.
      *
-     * <p>The first change of each response does not count toward this threshold. Consider an application that writes
-     * one key, waits for the event, and repeats. Each response then has only one change, so the watch never pauses.
+     * <p>The first change of each poll response does not count toward the threshold for a busy watch. Suppose that an
+     * application writes one key, waits for the event, and repeats. Each response then has only one change, so the
+     * watch never counts as busy and never pauses.
      */
     private static final int BUSY_SURPLUS = 7;
 

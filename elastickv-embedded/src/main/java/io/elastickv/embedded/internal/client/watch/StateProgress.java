@@ -15,9 +15,10 @@ import java.util.Set;
  * <p>The current entries are sent to the subscriber in steps, each of which covers a range of slots. Changes that
  * happen meanwhile must be sent too, but a shard retains changes only for a limited time.
  *
- * <p>Sending all entries first and all changes afterwards could take so long that a shard has dropped the changes. The
- * subscriber therefore starts to receive the changes of a slot range as soon as that range's entries have been sent. A
- * shard then has to retain a change only for about the time that sending two ranges takes.
+ * <p>A shard retains changes only for a limited time. If the subscriber received all current entries before any
+ * changes, a shard might drop the changes in the meantime. As soon as the entries of one slot range have been sent, the
+ * subscriber therefore starts to receive that range's changes. A shard then needs to retain a change only about as long
+ * as it takes to send two ranges.
  */
 final class StateProgress {
     /**
@@ -33,9 +34,9 @@ final class StateProgress {
      * The minimum number of bytes in one step. A watch sends the current entries to its subscriber in steps, each of
      * which covers a range of slots.
      *
-     * <p>While the entries of one step are being sent, the shard must retain the changes that happen meanwhile. The
-     * subscriber needs those changes next. A step should therefore have fewer bytes than the shard's history of changes
-     * can hold.
+     * <p>While a watch sends one step (a portion of the current entries), new writes continue. The shard must keep
+     * those changes in its history, because the subscriber needs them next. A step should therefore have fewer bytes
+     * than the history can hold.
      */
     private static final long STEP_BYTES = 256 << 10;
 

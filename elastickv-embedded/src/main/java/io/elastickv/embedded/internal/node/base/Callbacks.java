@@ -62,8 +62,9 @@ public final class Callbacks {
     }
 
     /**
-     * Returns the executor for the functions that the application runs on keys. It uses the node's threads, never the
-     * application's executor. A function may be slow, so functions never share a batch of tasks with other work.
+     * Returns the executor for application-defined functions that operate on keys of the store. These functions run on
+     * the node's threads, never on the application's executor. A function may be slow, so it is never put into the same
+     * batch of tasks as other kinds of work.
      */
     public Executor functions() {
         return functionExecutor;

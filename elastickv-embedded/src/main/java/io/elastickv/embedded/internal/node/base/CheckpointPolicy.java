@@ -9,9 +9,10 @@ package io.elastickv.embedded.internal.node.base;
  *
  * @param minimumBytes the minimum number of bytes that a group writes to the log between two checkpoints
  * @param stateRatio the amount of log that makes a checkpoint due, as a multiple of the size of the group's state
- * @param logLimitBytes the size limit of the log that all groups of the node share. Above the limit, every group that
- *     has entries in the oldest part of the log writes a checkpoint, even if none is due. Large groups raise the limit:
- *     it is at least {@code retained * stateRatio} times the total size of the groups' states.
+ * @param logLimitBytes the size limit of the node's log, which all Raft groups share. When the log exceeds the limit,
+ *     every group with entries in the oldest part of the log writes a checkpoint, even if no checkpoint is due. The
+ *     effective limit can be higher than this value: it is at least {@code retained * stateRatio} times the total size
+ *     of the groups' states.
  * @param retained the number of checkpoints that a group keeps; the log reaches back to the oldest of them
  */
 public record CheckpointPolicy(long minimumBytes, double stateRatio, long logLimitBytes, int retained) {

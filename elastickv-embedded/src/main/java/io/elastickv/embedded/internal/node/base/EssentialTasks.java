@@ -24,8 +24,8 @@ final class EssentialTasks {
      * node's control thread, which normally runs the task. While the shortage lasts, a second thread runs the task
      * every {@code millis} milliseconds.
      *
-     * <p>Returns a wrapper that the control thread must run instead of the task itself. The wrapper holds a lock, so
-     * the two threads never run the task at the same time.
+     * <p>Returns a wrapper that the node's control thread must run instead of the task itself. The wrapper holds a
+     * lock, so the control thread and the fallback thread never run the task at the same time.
      */
     Runnable add(long millis, Runnable task) {
         Object lock = new Object();

@@ -29,9 +29,9 @@ public final class MajorityClock implements LongSupplier {
     private static final long FAR = Long.MAX_VALUE / 4;
 
     /**
-     * The range in which this node's time is the median of all members' times. For example, if the two other members
-     * show 12:00:01 and 12:00:03, the range is from 12:00:01 to 12:00:03. Both bounds are stored as offsets from this
-     * node's monotonic clock, in milliseconds.
+     * The earliest and latest time that this node's clock can show and still be the median of all members' clocks. For
+     * example, if the two other members show 12:00:01 and 12:00:03, these two times are the bounds. Both bounds are
+     * stored as offsets from this node's monotonic clock, in milliseconds.
      */
     private record Bounds(long earlier, long later) {}
 

@@ -36,8 +36,8 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>a group for which a checkpoint was requested;
  *   <li>if the node's log is too large, a group whose entries keep the oldest log file from being freed;
- *   <li>the group whose log has grown the most relative to the size of its state. Groups that need a checkpoint only to
- *       free the disk space of deleted data also compete for this third place (see {@link SpaceReclaimer}).
+ *   <li>the group whose log has grown the most relative to the size of its state. A group that needs a checkpoint only
+ *       to free the disk space of deleted data has the same priority (see {@link SpaceReclaimer}).
  * </ol>
  *
  * <p>{@link #poll} must be called about every 100 ms, by one thread at a time. Any thread may call {@link #request}.
@@ -52,8 +52,9 @@ public final class Checkpointer {
     private static final long PAUSE_NANOS = 200_000_000L;
 
     /**
-     * The urgency of a checkpoint whose only purpose is to free the disk space of deleted data. A routine checkpoint is
-     * due at an urgency of 1, so a routine checkpoint that is clearly overdue is written first.
+     * The urgency of a checkpoint whose only purpose is to free the disk space of deleted data. The most urgent
+     * checkpoint is written first. A routine checkpoint becomes due at an urgency of 1, so it exceeds this value only
+     * when it is clearly overdue.
      */
     private static final double RECLAIM_URGENCY = 1.5;
 

@@ -241,8 +241,9 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     }
 
     /**
-     * Deletes the checkpoints that are older than the checkpoint at {@code index}, because the log does not reach back
-     * to them. Blocks on the disk. A failure is only logged.
+     * Deletes the checkpoints that are older than the checkpoint at {@code index}. The older checkpoints are unusable,
+     * because the log no longer has the entries that directly follow them. Blocks on disk I/O. A failure is only
+     * logged.
      */
     public void deleteUnusableBefore(long index) {
         try {
@@ -359,8 +360,9 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
      * Selects a checkpoint for another node to fetch, and protects the checkpoint from deletion. Only checkpoints that
      * include the log entry {@code leastIndex} qualify. Returns null if no checkpoint qualifies.
      *
-     * <p>{@code haveIndex} is the index of a checkpoint that the other node has already partly fetched. If that
-     * checkpoint still exists and qualifies, it is selected. Otherwise the newest checkpoint is selected.
+     * <p>The fetching node may already have part of a checkpoint, whose index is {@code haveIndex}. If that checkpoint
+     * still exists and includes the log entry {@code leastIndex}, this method selects it. Otherwise this method selects
+     * the newest checkpoint.
      */
     @Nullable
     Hold hold(long leastIndex, long haveIndex) {

@@ -37,8 +37,9 @@ import java.util.Map;
  * <ul>
  *   <li>If the group has other voters, the replica keeps only one checkpoint. Should that checkpoint be damaged, the
  *       replica can fetch a snapshot from another voter.
- *   <li>If the replica is the only voter, the replica needs two checkpoints at different log indexes. The replica
- *       appends an entry that has no effect, and then writes the second checkpoint.
+ *   <li>If the replica is the only voter, it keeps two checkpoints in case one is damaged. The checkpoints need
+ *       different log indexes. The replica therefore appends an entry that has no effect before writing the second
+ *       checkpoint.
  * </ul>
  *
  * <p>This class is not thread-safe.
@@ -128,9 +129,9 @@ final class SpaceReclaimer {
     }
 
     /**
-     * Tells the {@link ShrinkDetector} how large the replica's checkpoints are, so that it knows how large the data
-     * once was. The detector may not have seen that size itself. A checkpoint may date from before a restart, or may
-     * come from another replica.
+     * Reports the sizes of the replica's checkpoints to the {@link ShrinkDetector}. A checkpoint may date from before a
+     * restart, or may come from another replica. The checkpoint can therefore show that the data once had a size that
+     * the detector never saw.
      */
     private static void noteCheckpoints(Replica replica, List<Snapshot> kept) {
         if (kept.isEmpty() || kept.get(0).index() == replica.newestIndex) {
@@ -147,8 +148,9 @@ final class SpaceReclaimer {
      * should be freed still contain entries that the replica has already applied.
      */
     private boolean pinsLog(CheckpointedReplica group, ReplicaStatus status) {
-        // The two first indexes differ while a compaction of the replica's log is still being written to disk. Return
-        // false during that time, because the compaction may be enough to free the files.
+        // The replica's status and the shared log each report the replica's first log index. The two values differ
+        // while a compaction is still being written to disk. Return false during that time, because the compaction may
+        // be enough to free the log files.
         return log.delaysShrinking(group.groupId())
                 && status.firstIndex() == log.group(group.groupId()).firstIndex()
                 && status.firstIndex() <= status.appliedIndex();
@@ -158,8 +160,8 @@ final class SpaceReclaimer {
      * Schedules a second checkpoint as a fallback, if damage to the replica's only checkpoint would be unrecoverable.
      * That is the case if the replica is the only voter of its group and has no log entries from before the checkpoint.
      *
-     * <p>For example, a shard that was just split off has one checkpoint and no earlier log. The only other source of
-     * its data is the log of the shard that was split, and that log may soon be discarded.
+     * <p>For example, a shard that a split has just created has one checkpoint and no earlier log. If the checkpoint is
+     * damaged, the data can be recovered only from the original shard's log, which may soon be discarded.
      */
     private static void requireFallback(Replica replica) {
         ReplicaStatus status = replica.group.status();

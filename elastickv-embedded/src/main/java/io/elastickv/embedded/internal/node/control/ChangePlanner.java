@@ -186,9 +186,9 @@ final class ChangePlanner {
      * <p>A node normally creates its replica of the new shard when it applies the parent shard's split entry. A lagging
      * node may skip that entry by installing a later snapshot, and then creates no replica.
      *
-     * <p>The leader cannot see whether a node has missed the split. The leader therefore sends a request to every node
-     * that is reachable but whose replica has never responded. The node then checks whether the replica is really
-     * missing.
+     * <p>The new shard's leader cannot see whether a node has missed the split and therefore lacks its replica. If a
+     * node is reachable but its replica has never responded, the leader asks the node to create the replica. The node
+     * then checks whether the replica is really missing.
      *
      * @param first the shard's configuration at the time of the split
      */

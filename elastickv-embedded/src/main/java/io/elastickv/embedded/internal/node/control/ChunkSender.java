@@ -20,9 +20,9 @@ import org.slf4j.LoggerFactory;
  * Sends the data of some slots from the source shard of a merge to the leader of the target shard. The data that one
  * step of a merge moves is called a merge chunk. Thread-safe.
  *
- * <p>This class is used only before cluster version 3; later versions use {@link ChunkTransfer}. This class reads all
- * data of a merge step onto the heap and sends the data as one log entry. Data that has grown too large for one entry
- * is sent in several parts.
+ * <p>This class is used only before cluster version 3; later versions use {@link ChunkTransfer}. For each step of a
+ * shard merge, this class reads all the data to be moved into heap memory. The data is normally sent as one log entry,
+ * but is sent in several parts if it has grown too large for one entry.
  */
 final class ChunkSender {
 
@@ -49,8 +49,8 @@ final class ChunkSender {
     private static final long AFTER_REFUSAL_NANOS = 50_000_000L;
 
     /**
-     * The number of low bits that hold a counter in the ID of an attempt to send a merge's data. The remaining bits of
-     * the ID hold the Raft term.
+     * Each attempt to send a merge's data has an ID. The high bits of the ID hold the Raft term, and the low bits hold
+     * a counter. This constant is the number of low bits.
      */
     private static final int ATTEMPT_BITS = 24;
 

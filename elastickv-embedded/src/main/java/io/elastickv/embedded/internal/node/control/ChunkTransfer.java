@@ -58,9 +58,10 @@ final class ChunkTransfer {
     private static final int CATCH_UP_PARTS = 8;
 
     /**
-     * Limits how many different progress texts a transfer produces. The text shows the bytes sent, rounded down to a
-     * multiple of 1/1,000 of the total size. The merge's coordinator (the placement driver) treats a text that it has
-     * not seen before as progress, and can remember only a limited number of texts.
+     * Limits how many different progress messages a transfer produces. Each message shows the bytes sent, rounded down
+     * to a multiple of 1/1,000 of the total size. The merge's coordinator (the placement driver) remembers the
+     * messages, and takes each new message as a sign of progress. The coordinator can remember only a limited number of
+     * messages.
      */
     private static final int PROGRESS_STEPS = 1_000;
 
@@ -211,9 +212,9 @@ final class ChunkTransfer {
      * that outage. If too much remains, this method abandons the transfer.
      */
     private void giveIfSmall(long remainingBytes) {
-        // The limit for the remaining data is mostBytes plus a margin. At its smallest setting, mostBytes is too small
-        // for a single value of the maximum size. Without the margin, one write of such a value would abort the
-        // transfer.
+        // The unsent data may exceed its limit, mostBytes, by a margin of pieceBytes. At its smallest setting,
+        // mostBytes is too small for a single value of the maximum size. Without the margin, one write of such a value
+        // would abort the transfer.
         if (remainingBytes <= sizes.mostBytes() + sizes.pieceBytes()) {
             give();
         } else {
@@ -303,9 +304,9 @@ final class ChunkTransfer {
 
     private void retry(String why) {
         problem = why;
-        // The target shard may have a new leader, so ask this node's replica of the target shard who leads it. The
-        // merge's coordinator also reports the target's leader, but only to the leader of the source shard. This node
-        // may no longer be that leader.
+        // The target shard may have a new leader, so look the leader up in this node's replica of the target shard. Do
+        // not rely on the merge's coordinator to report the new leader. The coordinator tells only the source shard's
+        // leader, and this node may no longer lead the source shard.
         String leader = context.owners().leaderOf(target.shard());
         if (leader != null) {
             target = target.at(target.shard(), leader);

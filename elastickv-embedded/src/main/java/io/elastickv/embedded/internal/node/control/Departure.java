@@ -13,8 +13,9 @@ import java.nio.ByteBuffer;
  * leaderships. Without the announcement, the placement driver, which balances the leaders, would move the leaderships
  * back to this node while the node is still reachable.
  *
- * <p>A node of an earlier release ignores the announcement, and may try to transfer a leadership to the closing node.
- * The attempt does no harm, because a leader always asks before a transfer, and a closing node refuses. Thread-safe.
+ * <p>A node of an earlier release ignores the announcement that this node is closing, and may try to transfer a Raft
+ * leadership to this node. The attempt does no harm, because a leader always asks its intended successor first, and a
+ * closing node refuses. This class is thread-safe.
  */
 public final class Departure {
 

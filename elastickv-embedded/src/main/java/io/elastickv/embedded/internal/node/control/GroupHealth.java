@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  *       readiness check.
  * </ul>
  *
- * <p>The log index that the replicas must reach stays fixed during a check. While writes continue, a follower could
- * never catch up with the leader's current last index. Not thread-safe.
+ * <p>The log index that the replicas must reach does not change during a readiness check. If that index advanced with
+ * every write on the leader, a follower could never catch up while writes continue. This class is not thread-safe.
  */
 final class GroupHealth {
 

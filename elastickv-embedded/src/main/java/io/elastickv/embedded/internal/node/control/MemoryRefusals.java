@@ -32,8 +32,9 @@ final class MemoryRefusals {
     /**
      * Records a refusal.
      *
-     * @param restores whether the refused replica was meant to replace one that the node has lost. If true, the refusal
-     *     is also logged as a warning, because no caller is waiting for this replica
+     * @param restores whether the node refused a replica that was meant to replace a replica that the same node has
+     *     lost. If true, the refusal is also logged as a warning, because no caller is waiting who could be told of the
+     *     refusal
      */
     synchronized void add(int shard, String node, String reason, boolean restores, long nowNanos) {
         refusals.values().removeIf(refusal -> nowNanos - refusal.atNanos >= VALID_NANOS);

@@ -32,8 +32,9 @@ final class MergeTarget {
     static final Answer ALREADY_OWNED = Answer.done("the target shard already owns the slots");
 
     /**
-     * A merge copies slots in parts. Once this many parts have arrived, a second sender must wait for the first sender
-     * instead of restarting the copy. With fewer parts, restarting is cheaper than waiting.
+     * In a merge, the source shard's leader sends the data in parts. After an election, a new leader may want to
+     * restart this copy. Once this many parts have arrived, the new leader must wait for the former leader's copy. With
+     * fewer parts, restarting is cheaper than waiting.
      */
     private static final int PROTECTED_PARTS = 8;
 
@@ -78,9 +79,9 @@ final class MergeTarget {
             } else if (decoded instanceof AbsorbSlots slots) {
                 propose(shard, command, answer, host -> check(host, slots), ABSORBED);
             } else if (decoded instanceof GiveSlots) {
-                // Unlike the other commands, GiveSlots is for the merge's source shard, and this node is that shard's
-                // leader. The sender is a former leader of the source shard that has finished copying the slots. The
-                // sender can no longer propose commands itself, so this node proposes the command on its behalf.
+                // Unlike the other commands, GiveSlots is for the merge's source shard, which this node now leads. A
+                // former leader of that shard has finished copying the slots, but can no longer propose commands. The
+                // former leader has therefore sent GiveSlots here, and this node proposes the command on its behalf.
                 propose(shard, command, answer, host -> null, SlotMoves.GIVEN);
             } else if (decoded instanceof DiscardCopy) {
                 propose(shard, command, answer, host -> null, "the unfinished copy has been deleted");
@@ -127,9 +128,9 @@ final class MergeTarget {
             return part.number() < copy.parts() ? Answer.done(PART_ARRIVED) : null;
         }
         if (ChunkSender.termOf(copy.id().attempt()) == ChunkSender.termOf(id.attempt())) {
-            // The new attempt and the unfinished copy have the same Raft term, so they come from the same leader. That
-            // leader has given up its earlier attempt and started again. Accept the new attempt at once, because the
-            // slots may already be unavailable until their data arrives.
+            // The unfinished copy of the slots and the new attempt to copy them have the same Raft term. Both therefore
+            // come from the same leader of the source shard, which has given up and started again. The slots may
+            // already be unavailable, and would stay so until their data arrives, so accept the new attempt at once.
             return null;
         }
         // The source shard has a new leader that wants to restart the copy, but the former leader may still be sending.
@@ -171,8 +172,9 @@ final class MergeTarget {
     void checkMemory(int shard, Footprint slots, Consumer<Answer> answer) {
         onLeader(shard, answer, host -> {
             SlotRanges owned = host.stateMachine().ownership().slots();
-            // Ask each node for the total size of the shard after the merge step. The node subtracts the data that its
-            // replica already holds, including any data that the merge has already copied.
+            // Ask each node whether it has memory for the whole shard, at the shard's size after the merge step. The
+            // node itself subtracts the data that its replica already holds, including any data that the merge has
+            // already copied.
             Footprint merged = owned.isEmpty()
                     ? slots
                     : ReplicaFootprints.ofSlots(host, owned.first(), owned.last())

@@ -9,12 +9,12 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>An <em>orphan</em> is a replica that was created but never became a member of its Raft group. An orphan arises if
  * a leader creates a replica and sends it data, but fails before the membership is committed.
  *
- * <p>A node cannot simply delete a replica that looks like an orphan. The node does not know whether the membership was
- * committed after all. If it was, the group may have relied on the replica's data.
+ * <p>A node cannot simply delete a replica that seems never to have joined its Raft group. The group may have committed
+ * the replica's membership without the node's knowledge. In that case, the group may have relied on the replica's data.
  *
- * <p>A replica is created to be added in one specific version of the Raft configuration, such as version 7 (see
- * {@link io.elastickv.embedded.internal.placement.catalog.ReplicaKey}). If version 7 is committed without the replica,
- * the replica can never be added.
+ * <p>Each new replica is meant to join its Raft group in one specific version of the group's configuration, such as
+ * version 7 (see {@link io.elastickv.embedded.internal.placement.catalog.ReplicaKey}). If version 7 is committed
+ * without the replica, the replica can never join.
  *
  * <p>A node may delete a replica after receiving a committed configuration that meets two conditions:
  *
@@ -28,14 +28,15 @@ import java.util.concurrent.ConcurrentHashMap;
 final class OrphanReplicas {
 
     /**
-     * How long a replica that is not a member of its group must look for a leader before the replica counts as left
-     * behind (an orphan). A replica that is merely being added or removed stops looking sooner.
+     * The time after which a replica counts as an orphan (left behind). The time runs while the replica is not a member
+     * of its Raft group and is looking for a leader. A replica that is merely being added or removed stops looking
+     * sooner.
      */
     private static final long ORPHAN_AFTER_NANOS = 10_000_000_000L;
 
     /**
-     * How long an orphan (a leftover replica that is not a member of its group) is remembered after the last report
-     * about it. An orphan that still exists is reported several times per second.
+     * The time for which an orphan is remembered after it was last reported. An orphan is a leftover replica that is
+     * not a member of its group. An orphan that still exists is reported several times per second.
      */
     private static final long SILENCE_NANOS = 5_000_000_000L;
 
@@ -49,9 +50,9 @@ final class OrphanReplicas {
      * Records a report that {@code node} has an orphan. An orphan is a replica that looks for a leader but is not a
      * member of the group.
      *
-     * <p>Returns true if the caller should now exclude the orphan from the group. That is the case once the reports
-     * have continued for {@link #ORPHAN_AFTER_NANOS}. The result is true again after each further such period, until
-     * the caller confirms the exclusion through {@link #told}.
+     * <p>Returns true if the orphan has been reported for {@link #ORPHAN_AFTER_NANOS}. The caller should then have the
+     * group mark the orphan as removed, and confirm that through {@link #told}. Until the caller confirms, the method
+     * returns true once more each time the reports have continued for another such period.
      */
     boolean isLasting(int shard, String node, long nowNanos) {
         Orphan orphan = new Orphan(shard, node);
@@ -67,9 +68,9 @@ final class OrphanReplicas {
     }
 
     /**
-     * Records that the group has committed the exclusion of the leftover replica on {@code node}. The node may keep
-     * reporting the replica until the node has deleted it. {@link #isLasting} returns false for those reports, so that
-     * the replica is not excluded a second time.
+     * Records that the Raft group has committed a change that marks the leftover replica on {@code node} as removed.
+     * Until the node has deleted the replica, the node may keep reporting that the replica exists. {@link #isLasting}
+     * returns false for those reports, so that the replica is not marked a second time.
      */
     void told(int shard, String node) {
         sightings.computeIfPresent(

@@ -121,8 +121,8 @@ public final class ReadinessCheck {
      * used. A replica that was up to date in the previous check still counts as up to date, because a running node does
      * not lose data.
      *
-     * <p>Without the fallback to the previous check, the failure of one leader's node would make all other nodes report
-     * that they are not ready. A load balancer would then stop using the healthy nodes.
+     * <p>Reusing the previous result keeps healthy nodes ready when a group's leader fails. Without that result, all
+     * other nodes would report that they are not ready, and a load balancer would stop using them.
      */
     private @Nullable String missing(int group, GroupHealth health, String node) {
         String missing = health.missing(node);
@@ -154,9 +154,9 @@ public final class ReadinessCheck {
                 .filter(node -> node.lifecycle() != NodeState.Lifecycle.DRAINING)
                 .count();
         int wanted = Math.min(known.settings().replicationFactor(), staying);
-        // With three nodes and three wanted replicas, for example, every node should have a replica of each group. A
-        // node without one is then not ready. Apply this rule only if automatic placement is on, because otherwise
-        // nothing would create the missing replica.
+        // If every node should have a replica of a group, a node without that replica is not ready. An example is a
+        // cluster with three nodes and a replication factor of three. Apply this rule only if automatic placement is
+        // on, because otherwise nothing would create the missing replica.
         boolean isRepaired = !storageless && known.settings().automation() != Automation.OFF;
         Map<Integer, GroupHealth> groups = new TreeMap<>();
         known.shards()

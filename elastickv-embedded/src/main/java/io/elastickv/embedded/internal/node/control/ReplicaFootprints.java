@@ -16,9 +16,9 @@ import java.util.WeakHashMap;
  * been compacted, the replica replays the whole log. The new replica therefore passes through earlier states of the
  * shard. If data has been deleted in the meantime, those states are larger than the current state.
  *
- * <p>The estimate is the largest size that the shard reaches during a new replica's replay. For example, if a shard
- * shrinks from 100 MB to 10 MB, the estimate stays at 100 MB at least until the next checkpoint. A shard that has
- * shrunk writes that checkpoint soon (ADR 0040). Thread-safe.
+ * <p>The estimate is the largest size that a new replica would reach while it replays the shard's log. For example, if
+ * a shard shrinks from 100 MB to 10 MB, the estimate stays at 100 MB at least until the shard's next checkpoint. A
+ * shard writes a checkpoint soon after shrinking (ADR 0040). This class is thread-safe.
  */
 final class ReplicaFootprints {
 

@@ -74,8 +74,9 @@ public final class SlotMoves {
         /**
          * The default size limits of a merge. {@code mostBytes} is normally 64 MiB, which takes a few seconds to send.
          *
-         * <p>With a heap smaller than 768 MiB, {@code mostBytes} is a twelfth of the heap, but at least 16 MiB. The
-         * limit depends on the heap because cluster version 2 holds all data of a merge step on the heap.
+         * <p>If the heap is smaller than 768 MiB, {@code mostBytes} is reduced to a twelfth of the heap, but not below
+         * 16 MiB. The heap matters because a cluster that runs at cluster version 2 keeps all data of one merge step on
+         * the heap.
          */
         public static final Sizes DEFAULTS = new Sizes(
                 256 << 10,
@@ -308,9 +309,9 @@ public final class SlotMoves {
         ShardStateMachine machine = host.stateMachine();
         if (!version.isAtLeast(ClusterVersion.SECOND)
                 && machine.chunkBytes(request.first(), request.last()) > sizes.commandBytes()) {
-            // The slots' data does not fit into one log entry, as cluster version 1 requires. Do not read the data,
-            // which could overflow the heap. Ask the caller to retry later: a node that has just started assumes
-            // version 1 until it learns the cluster's real version.
+            // Cluster version 1 requires the slots' data to fit into one log entry, but the data is too large. Do not
+            // read the data, which could overflow the heap. The real cluster version may be higher, because a node that
+            // has just started assumes version 1 until it learns the real one. Therefore ask the caller to retry later.
             answer.accept(Answer.later(
                     "the slots are too large to move before cluster version 2 is active; finish upgrading all nodes"));
             return;

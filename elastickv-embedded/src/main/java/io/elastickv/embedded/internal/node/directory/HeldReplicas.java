@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  * Records which replicas a data directory holds. Each replica is listed with its {@link ReplicaKey}, which identifies
  * the replica in its Raft group. Immutable.
  *
- * <p>The record also remembers the keys of removed replicas, so that these keys are never used again. A replica that
- * reused a key would count as the same Raft member, but would lack that member's votes and acknowledged log entries.
+ * <p>The record also remembers the {@code ReplicaKey} of each removed replica, so that this identifier is never used
+ * again. A new replica with the same identifier would count as the same Raft member, but would lack that member's votes
+ * and acknowledged log entries.
  *
  * <p>In format 2, the file {@code replicas} has these lines:
  *
@@ -53,9 +54,9 @@ public record HeldReplicas(
     public static final int OLDEST_VERSION = 1;
 
     /**
-     * The file's format number when the node's log may contain commands that the first release does not support. The
-     * number makes the first release reject the data directory. The file's lines are the same as in format
-     * {@link #VERSION}.
+     * The format number that makes the first release of Elastickv reject the data directory. The file gets this number
+     * when the node's log may contain commands that the first release does not support. Apart from the number, the file
+     * is the same as in format {@link #VERSION}.
      */
     public static final int NEWEST_VERSION = 3;
 
@@ -69,9 +70,9 @@ public record HeldReplicas(
      * Returns the replicas that node {@code name} holds when the node enters a cluster. {@code nodeId} is the ID of the
      * node's data directory.
      *
-     * <p>If the node helped to form the cluster with this same data directory, the node holds the replicas that
-     * {@code layout} assigns to it. Any other node starts without replicas, for example a node that has replaced a lost
-     * directory.
+     * <p>A node starts with replicas only if the node helped to form the cluster and still uses the same data
+     * directory. The node then holds the replicas that {@code layout} assigns to it. Any other node starts without
+     * replicas, for example a node that lost its data directory and now uses a new one.
      */
     public static HeldReplicas initial(ClusterLayout layout, String name, String nodeId) {
         SortedMap<Integer, ReplicaKey> held = new TreeMap<>();
@@ -94,9 +95,9 @@ public record HeldReplicas(
     }
 
     /**
-     * Returns whether {@code key} is ruled out for a new replica of {@code shard}. Removing a replica rules out all
-     * keys up to a certain {@link ReplicaKey#version}. For example, after a removal with version 7, only keys with
-     * version 8 or higher may be used.
+     * Returns whether {@code key}, which identifies a replica, is too old for a new replica of {@code shard}. Removing
+     * a replica records a {@link ReplicaKey#version}, and later replicas of the shard need a higher version. For
+     * example, after a removal with version 7, only keys with version 8 or higher may be used.
      */
     public boolean wasRemoved(int shard, ReplicaKey key) {
         Long version = removed.get(shard);

@@ -88,12 +88,12 @@ public final class Abandonment {
     }
 
     /**
-     * Starts periodic notices to the connected nodes. Each notice lists the clusters that this node has left. A
-     * recipient that is still in a listed cluster leaves that cluster too.
+     * Starts sending periodic notices to the connected nodes. Each notice lists the clusters that this node has left
+     * because they were founded by mistake. A recipient that is still in a listed cluster leaves that cluster too.
      *
-     * <p>The periodic notices are sent only while this node is in no cluster. Once this node is in a cluster again, it
-     * accepts no connections from members of the clusters that it has left. {@link OtherClusters} then notifies those
-     * members instead.
+     * <p>This node announces the clusters that it has left only while it belongs to no cluster. After joining a cluster
+     * again, this node refuses connections from members of the abandoned clusters. {@link OtherClusters} then tells
+     * those members to leave.
      */
     public void begin() {
         List<String> left = directory == null ? List.of() : directory.leftClusters();

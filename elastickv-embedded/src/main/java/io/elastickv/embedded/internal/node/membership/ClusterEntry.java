@@ -153,9 +153,9 @@ public final class ClusterEntry {
     /**
      * Returns the addresses at which to search for a cluster: the configured seeds and the discovered addresses.
      *
-     * <p>If a node contacts this node from an address that is not in the list, the list is probably out of date. This
-     * method then marks the list as incomplete, which keeps this node from founding a cluster. The missing addresses
-     * could belong to a cluster of which this node is already a member.
+     * <p>If another node contacts this node from an address that is missing from the returned list, the list is
+     * probably out of date. The missing addresses could belong to a cluster of which this node is already a member.
+     * This method therefore marks the list as incomplete, which keeps this node from founding a new cluster.
      */
     private Discovered searched() {
         Discovered found = discoveredAnd(contacts.seeds());
@@ -312,9 +312,9 @@ public final class ClusterEntry {
      * Returns the function with which a member of the cluster looks for further addresses of its peers. The result is
      * the user's discovery function, if one is configured.
      *
-     * <p>Without a discovery function, the configured seed and join addresses are used instead. Addresses that
-     * {@code known} already records for a member are left out. The remaining addresses are worth trying, because each
-     * may be a member's new or second address. If no address remains, this method returns null.
+     * <p>If no discovery function is configured, the returned function supplies the configured seed and join addresses.
+     * The function omits addresses that {@code known} already records for a member. Each remaining address is worth
+     * trying, because it may be a member's new or second address. If no address remains, this method returns null.
      */
     private static @Nullable Callable<List<PeerAddress>> discoveryOfMember(
             NodeConfig.Contacts contacts, ClusterLayout known) {

@@ -101,9 +101,9 @@ final class ClusterSearch {
                 ClusterLayout layout = hello.layout();
                 if (layout != null && !left.test(layout)) {
                     finish(layout);
-                    // The responder is in no cluster. Count the answer only if the responder's name differs from this
-                    // node's name. The node that may found a cluster is chosen by name, so two nodes with that name
-                    // could otherwise each found a cluster.
+                    // The responding node is in no cluster. Ignore its answer if it has the same name as this node. The
+                    // node that may found a cluster is chosen by name. If two nodes with the same name counted each
+                    // other's answers, each could found a cluster.
                 } else if (!hello.name().equals(self.name())) {
                     inNoCluster.add(address);
                 }

@@ -115,9 +115,9 @@ final class Formation {
     private @Nullable String disagreement;
     private int polls;
     /**
-     * The nodes outside the seed list that have contacted this node and have since described themselves. This node asks
-     * every such caller for a description (a hello). The callers that have not answered yet are in
-     * {@code pendingCallers}.
+     * The callers that have answered this node's request for a description of themselves (a hello). A caller is a node
+     * outside the seed list that has contacted this node. This node sends the request to every caller. The callers that
+     * have not answered yet are in {@code pendingCallers}.
      */
     private final Set<PeerAddress> answeredCallers = new HashSet<>();
 
@@ -211,8 +211,8 @@ final class Formation {
      *
      * <ul>
      *   <li>This node currently offers to form a new cluster.
-     *   <li>The receiver is in a cluster that has this node as a current or former member. The receiver needs the true
-     *       description to learn that this node has a new data directory.
+     *   <li>The receiver belongs to a cluster of which this node is or was a member. Only a truthful description of
+     *       this node tells the receiver that this node has a new data directory.
      * </ul>
      *
      * <p>In all other cases, the hello pretends that this node stores no data, so that the receiver does not form a

@@ -85,9 +85,9 @@ public final class Gossip {
         channel.rpc().register(RpcMethods.NODE_STATUS, (from, payload, responder) -> {
             NodeStatus status = NodeStatus.decode(payload);
             if (from.isEmpty()) {
-                // An empty name means that two running processes use the sender's node name. This node's periodic
-                // status messages go to the other process, and never reach the sender. So always put this node's status
-                // into the response.
+                // The sender's name ("from") is empty if two running processes use the same node name. This node's
+                // periodic status messages then go to the other of the two processes, and never reach the sender. So
+                // always put this node's status into the response.
                 responder.reply(own().encode());
                 return;
             }

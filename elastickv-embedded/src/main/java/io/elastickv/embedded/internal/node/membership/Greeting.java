@@ -62,9 +62,9 @@ final class Greeting {
      * Records that this node is joining a cluster. From then on, the node's {@link Hello} messages state that the node
      * stores data.
      *
-     * <p>A node that is in no cluster may claim to store no data, which keeps other nodes from forming a cluster with
-     * it. A joining node must not make that claim. The nodes that it contacts may still be forming their cluster, and
-     * may be waiting for this node as a member.
+     * <p>A node that is in no cluster may claim to store no data, so that other nodes do not form a cluster with it. A
+     * joining node must not make that claim. The nodes that it contacts may still be forming their cluster, and may
+     * need the joining node as a member. The claim would keep them waiting.
      */
     void joins() {
         joins = true;

@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
  * Checks whether the surviving members confirm an operator's claim that certain nodes are lost. The node that received
  * the operator's request cannot decide alone, because that node may itself be cut off from the network.
  *
- * <p>The evidence normally comes from a report in which each surviving node lists the members that it is connected to.
- * A node of an older release (cluster version 2) cannot send that report. For such a node, this class instead checks in
- * the node's status message whether the node still knows a leader of an affected Raft group.
+ * <p>To confirm that nodes are lost, each surviving node normally reports the members that it is connected to. A node
+ * of an older release (cluster version 2) cannot send that report. For an older node, this class reads the node's
+ * status message instead. The message shows whether the node still knows a leader of a Raft group that the claimed loss
+ * affects.
  *
  * <p>A known leader can disprove the claim that certain nodes are lost. Suppose that a Raft group has no majority
  * without those nodes. If the nodes were really lost, the group could have no leader. So if a surviving node knows a
@@ -93,9 +94,9 @@ final class LossWitnesses {
                 return new Objection(false, "node " + survivor.getKey() + " has not sent its status yet. Try again");
             }
             for (Survivors.Replica replica : survivor.getValue().replicas()) {
-                // Find out whether the node knows a leader of this replica's group. If the node is the leader, its
-                // status message says so. If the node knows no leader, the message says that too. So if the message
-                // does not list the group, the node is following another leader.
+                // Find out whether the node knows a leader of this replica's group. The node's status message lists the
+                // group in two cases: the node is the leader, or the node knows no leader. So if the message does not
+                // list the group, the node is following another leader.
                 NodeStatus.Shard listed = status.shards().get(replica.group());
                 if (groups.contains(replica.group()) && (listed == null || listed.leads())) {
                     return new Objection(

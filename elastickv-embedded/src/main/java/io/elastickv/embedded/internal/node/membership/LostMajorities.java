@@ -141,8 +141,8 @@ public final class LostMajorities {
             Set<Integer> ids = new TreeSet<>();
             for (Group group : groups) {
                 ids.add(group.id);
-                // A voter on a node that is missing from this node's member list is also treated as lost, although the
-                // operator did not name it. Have the surviving nodes confirm the loss of these voters too.
+                // The operator has named the lost nodes. A voter also counts as lost if the voter's node is missing
+                // from the local member list. Have the surviving nodes confirm the loss of these additional voters too.
                 group.lost.stream()
                         .filter(node -> membership.identities().nodeIdOf(node) == null)
                         .forEach(suspects::add);

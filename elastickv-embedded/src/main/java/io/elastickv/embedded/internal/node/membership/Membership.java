@@ -52,8 +52,8 @@ public final class Membership implements Greeting.Members {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
     /**
-     * How long a member must send no status message before this node considers the member gone. A running member's
-     * message always arrives sooner, even just after this node has started.
+     * This node considers a member gone after receiving no status message from the member for this long. A running
+     * member's status message always arrives within this time, even just after this node has started.
      */
     private static final long GONE_MILLIS = 5_000;
 
@@ -231,9 +231,9 @@ public final class Membership implements Greeting.Members {
      *   <li>No shard has a reachable majority of replicas.
      * </ul>
      *
-     * <p>For example, suppose that this node's cluster was founded by mistake, and the initial members have therefore
-     * left it (see {@link Abandonment}). If this node missed their notice, it stays behind in the cluster and is cut
-     * off.
+     * <p>For example, suppose that this node's cluster was founded by mistake. The initial members have announced that
+     * they abandon the cluster, and have left (see {@link Abandonment}). If this node missed the announcement, it stays
+     * behind and is cut off from the other nodes.
      */
     public boolean isStranded() {
         ClusterLayout layout = layout();

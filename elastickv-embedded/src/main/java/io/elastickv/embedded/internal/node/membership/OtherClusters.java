@@ -37,12 +37,13 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>The new cluster is empty or was founded less than a minute ago.
- *   <li>The old cluster is still in use. Either the old cluster is serving requests again, or one of its nodes appears
- *       in this node's discovery (the source of peer addresses).
+ *   <li>The cluster that this node originally belonged to is still in use. That cluster counts as in use if it is
+ *       serving requests again, or if this node's discovery of peer addresses lists one of its nodes.
  * </ul>
  *
- * <p>The node checks that the old cluster is in use because that cluster might have been shut down for good. A single
- * node of that cluster that was left running by accident must not make this node abandon the new cluster.
+ * <p>The old cluster might have been shut down for good, with one of its nodes left running by accident. That leftover
+ * node must not make this node leave the newly founded cluster. This node therefore checks first that the old cluster
+ * is still in use.
  */
 public final class OtherClusters {
 
@@ -189,9 +190,9 @@ public final class OtherClusters {
      * Returns whether any member of the cluster {@code other} reports that it leads a Raft group, which proves that the
      * group has a majority.
      *
-     * <p>The members of {@code other} are queried at their recorded addresses. However, a node of this node's own
-     * cluster may have taken over such an address. An answer therefore counts only if it carries the data directory ID
-     * of a member of {@code other}.
+     * <p>This method queries the members of the cluster {@code other} at their recorded addresses. However, such an
+     * address may now belong to a node of the local cluster. Each answer therefore must identify its sender's data
+     * directory, and counts only if that ID belongs to a member of {@code other}.
      */
     private static boolean isServing(ClusterChannel channel, Hello self, ClusterLayout other)
             throws InterruptedException {

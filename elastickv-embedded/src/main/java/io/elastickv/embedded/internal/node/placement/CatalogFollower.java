@@ -220,9 +220,9 @@ public final class CatalogFollower implements CatalogMirror.Listener {
                 channel.forgetPeer(node.name());
             }
         }
-        // The cluster has removed this node if the node is in the old member list but not in the new one. The old list
-        // is the one that was stored on disk. Comparing with the previous update instead would miss a removal that
-        // happened while this node was down, because no update since the restart lists the node.
+        // Detect whether the cluster has removed this node: the node is in the member list that was stored on disk, but
+        // not in the new list. The previous catalog update cannot replace the stored list in this check. If the node
+        // was removed while it was down, no update since the restart lists the node, so the removal would go unnoticed.
         Member was = earlier == null ? null : earlier.member(self).orElse(null);
         if (was != null && layout.member(self).isEmpty()) {
             released.accept(after.hasReleased(self, was.since()));

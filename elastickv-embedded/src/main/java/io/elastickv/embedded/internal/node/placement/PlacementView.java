@@ -42,8 +42,8 @@ public final class PlacementView {
     private static final int MAX_REPLICAS = 7;
     private static final String NOT_RECEIVED = "the setting was changed, but the change has not reached this node yet";
     /**
-     * The extra time that a call may spend on its error message after the call has timed out. The call asks the
-     * placement driver for its current plan, and uses the plan to explain the delay.
+     * How long a call that has timed out may wait for details to add to its error message. The call asks the placement
+     * driver (which moves and splits shards) for its current plan, because the plan can explain the delay.
      */
     private static final Duration EXPLANATION = Duration.ofSeconds(1);
 

@@ -80,16 +80,16 @@ final class ChildReplicas {
     }
 
     /**
-     * Schedules {@code task} to run after the current entries of the shard {@code parent} have been submitted to the
-     * log. Must be called on the event loop of {@code parent}.
+     * Schedules {@code task} to run after the shard {@code parent}, which is being split, has passed its pending Raft
+     * entries to the node's log. Must be called on the event loop of {@code parent}.
      *
      * <p>The order of log writes matters during a split. The task writes a record that says "the split is committed".
      * That record must come after the parent shard's entries in the log, including the entry that contains the split
      * command.
      *
-     * <p>Writing the "split is committed" record immediately could put it into the log before the split entry itself.
-     * The event loop may apply an entry in the middle of an iteration, but passes its entries to the log only at the
-     * end of the iteration.
+     * <p>The event loop may apply a split's log entry in the middle of an iteration, but passes the entry to the log
+     * only at the end of the iteration. If the "split is committed" record were written immediately, the record could
+     * therefore reach the log before the split's entry.
      */
     void afterLogSubmit(int parent, Runnable task) {
         ShardHost host = hosts.get(parent);

@@ -118,8 +118,9 @@ public final class LocalReplicas {
      * Recovers the replicas in the data directory, but does not start them. Blocks until the states of all replicas
      * have been read.
      *
-     * <p>If the data directory is new to the cluster, this method first stores the list of replicas that {@code layout}
-     * assigns to this node. The caller must then store {@code layout} after this method returns.
+     * <p>If the data directory has never been part of the cluster, this method first saves this node's replica list.
+     * The list names the replicas that {@code layout} assigns to this node. The caller must then save {@code layout}
+     * itself, after this method returns.
      *
      * @param known whether this data directory has been part of the cluster before, and therefore already contained
      *     {@code layout}

@@ -124,8 +124,8 @@ public record NodeParts(
      * Returns how many log entries a new replica may replay to catch up. If the replica would need more, it fetches a
      * new checkpoint from the leader instead.
      *
-     * <p>There is no limit if the leader's last attempt to write a checkpoint failed, for example on a full disk. A
-     * shard can thus be moved off a full node, which could not supply a checkpoint.
+     * <p>If the leader's last attempt to write a checkpoint failed, a new replica may replay any number of log entries.
+     * A shard can thus be moved off a node whose disk is too full to write a checkpoint for the new replica.
      */
     private static long replayLimit(ShardStateMachine machine, ShardCheckpoints own) {
         return own.lastWriteFailed()
@@ -137,8 +137,8 @@ public record NodeParts(
      * Returns the command that records in a group's log that acknowledged writes may have been lost. Returns an empty
      * result if the cluster version does not support the command.
      *
-     * <p>This method reads the cluster version from the data directory, not from the catalog (the Raft group for
-     * cluster metadata). The crash that lost the writes may also have left the catalog without a leader.
+     * <p>A crash that loses acknowledged writes may also leave the catalog (the Raft group for cluster metadata)
+     * without a leader. This method therefore reads the cluster version from the data directory, not from the catalog.
      */
     private Optional<byte[]> lossMarker(long wallMillis) {
         return directory.requiredVersion() < ClusterVersion.SECOND

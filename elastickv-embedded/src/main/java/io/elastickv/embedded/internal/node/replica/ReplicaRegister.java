@@ -130,8 +130,8 @@ final class ReplicaRegister {
 
     /**
      * Durably gives the local replica of {@code shard} a new identity in its Raft group, and returns the new member ID.
-     * The new {@link ReplicaKey} consists of this data directory's ID and {@code version}, the version of the Raft
-     * configuration in which the new identity first appears.
+     * The identity is a {@link ReplicaKey} made of this data directory's ID and {@code version}. The {@code version} is
+     * the version of the first Raft configuration that contains the new identity.
      */
     String rename(int shard, long version) {
         ReplicaKey key = ReplicaKey.added(directory.nodeId(), version);
@@ -174,8 +174,8 @@ final class ReplicaRegister {
      * Adds the local replica of a shard that a split has created to this node's replica list, in memory only.
      * {@link #save} makes the change durable.
      *
-     * @return whether the replica was added. The replica is not added if the split did not assign it to this data
-     *     directory, or if it has already been removed from this node
+     * @return whether the replica was added. The result is false if the split did not assign the replica to this node's
+     *     data directory. The result is also false if the replica has already been removed from this node.
      */
     boolean admit(SplitOffs.Handed handed) {
         for (String member : handed.origin().members().members()) {

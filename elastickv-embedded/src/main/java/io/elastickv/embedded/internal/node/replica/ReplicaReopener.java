@@ -185,9 +185,9 @@ final class ReplicaReopener {
      * Discards the replica's stored data, so that the replica fetches its whole state from the leader. Only the Raft
      * term and vote are kept.
      *
-     * <p>This method is needed after the other replicas have lost some log entries, for example in a power failure, and
-     * the group has continued without them. This replica still has those entries, so its data no longer matches the
-     * group's data.
+     * <p>Suppose that the other replicas have lost some log entries, for example in a power failure, and the Raft group
+     * has continued without those entries. This replica still has the entries, so its data no longer matches the
+     * group's data and must be discarded.
      *
      * <p>A crash during this method does no harm. After the restart, the replica loads its newest checkpoint, notices
      * again that it conflicts with the group, and calls this method again.

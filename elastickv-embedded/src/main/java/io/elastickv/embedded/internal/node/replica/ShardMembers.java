@@ -38,16 +38,17 @@ public final class ShardMembers {
     }
 
     /**
-     * Returns a number that orders a shard's Raft configurations: a later configuration has a higher number. The
-     * shard's route receives the number with each list of replicas, to tell which list is newer.
+     * Returns a number that is higher for each later Raft configuration of a shard. This node's routing information for
+     * the shard receives the number with each list of replicas, and uses the number to recognize the newer list.
      */
     static long epoch(Configuration configuration) {
         return 1 + configuration.version();
     }
 
     /**
-     * Adds the members that each group had when the cluster was formed. From now on, every change of a group's members
-     * is passed to the group's route, which this node uses to address requests.
+     * Records the members that each Raft group had when the cluster was formed. After this call, every change of a
+     * group's members also updates the group's {@code ShardRoute}. This node uses that route to decide where to send
+     * the group's requests.
      */
     public void open(ClusterLayout layout, IntFunction<@Nullable ShardRoute> byGroup) {
         for (ShardPlacement placement : layout.groups()) {
@@ -116,9 +117,9 @@ public final class ShardMembers {
      * Checks whether a group with these members cannot elect a leader because too many voters have lost their data
      * directories. Returns a message that explains the problem, or null if the group does not have this problem.
      *
-     * @param unheard the nodes from which this node has no current status. These nodes may hold newer replicas of the
-     *     group that this node does not know of. The message therefore advises restoring a backup only if this set is
-     *     empty
+     * @param unheard the nodes whose current status this node does not know. These nodes may hold newer replicas of the
+     *     Raft group, so the data may still exist. The returned message therefore advises restoring a backup only if
+     *     this set is empty
      */
     public static @Nullable String trouble(Configuration configuration, Identities identities, Set<String> unheard) {
         int remembering = 0;

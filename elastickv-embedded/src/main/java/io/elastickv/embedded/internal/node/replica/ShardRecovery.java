@@ -163,9 +163,9 @@ public final class ShardRecovery {
      * Appends the configuration {@code alone}, which makes the local replica the only member of its group. All entries
      * in the local log become committed when the replica becomes the leader.
      *
-     * <p>{@code alone} must list the replica under a new member ID. The group's other members do not know that they
-     * have been removed, and would still accept messages from the old ID. They must never accept a message from this
-     * replica again.
+     * <p>The configuration {@code alone} must list this replica under a new member ID, so that the group's former
+     * members never accept a message from it again. Those members do not know that they have been removed, and would
+     * still accept messages from the old ID.
      *
      * <p>Continuing alone can lose data, because the other members may have committed entries that this replica never
      * received. This method therefore marks the replica's log as possibly incomplete. When the replica first becomes

@@ -91,8 +91,9 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     }
 
     /**
-     * Switches from startup, during which splits are replayed from the logs, to normal operation. From now on, each
-     * split calls {@code by} with the ID of the new shard. The call is scheduled through {@code later}.
+     * Ends the startup phase, in which splits are replayed from the logs, and begins normal operation. From now on,
+     * each split is reported to the callback {@code by}, which receives the new shard's ID. The scheduler {@code later}
+     * runs that callback.
      */
     public void live(Later later, IntConsumer by, Proposer knownBy) {
         taker = by;

@@ -90,8 +90,9 @@ public final class StorageUpkeep {
                 NativeHeap.trimIfWorthwhile();
             }
         } finally {
-            // If work remains, submit another run, unless the next compaction is due. In that case, leave the rest to
-            // the next poll. The poll uses a fresh list of shards, and so notices shards that were added or removed.
+            // If maintenance work remains and no compaction is due, submit another run. If a compaction is due, leave
+            // the remaining work to the next call of poll(). That call fetches a fresh list of shards, and so notices
+            // shards that were added or removed.
             if (more && !isCompactionDue()) {
                 submit(current, false);
             } else {

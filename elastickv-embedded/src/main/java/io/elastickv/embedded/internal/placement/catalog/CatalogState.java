@@ -394,9 +394,9 @@ public final class CatalogState {
             busy.addAll(operation.operation().groups());
             if (operation.operation() instanceof Operation.SplitShard split) {
                 busy.add(operation.at().child());
-                // The last step of a split transfers the leadership of the shard that was split off. Keep that shard
-                // busy until the split has ended. The shard is recognized by its slots, which all lie in the requested
-                // range.
+                // The last step of a split transfers the leadership of the new shard, so the new shard must count as
+                // busy until the split has ended. A shard is recognized as the new shard if all its slots lie in the
+                // range that was to be split off.
                 for (CatalogShard shard : shards.values()) {
                     if (split.childSlots().contains(shard.slots())) {
                         busy.add(shard.id());

@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
  * original directory, and adds a {@link DirectoryReplacement} record for the new directory. Replacement records are
  * never removed. Two nodes can therefore merge their copies of the layout by taking the union of the records.
  *
- * <p>Merging two copies of the layout needs no consensus, because the layout never makes a replica a voter. Only a Raft
- * group's own configuration does that. For example, a merged layout may list a member's new data directory. A replica
- * in that directory still cannot vote until its group has added the replica.
+ * <p>Two nodes can merge their copies of the cluster layout without consensus, because the layout does not decide which
+ * replicas vote. Only a Raft group's own configuration decides that. For example, a merged layout may list a member's
+ * new data directory. A replica in that directory still cannot vote until its group has added the replica.
  *
  * <p>Files and messages contain the layout as text in one of three formats:
  *

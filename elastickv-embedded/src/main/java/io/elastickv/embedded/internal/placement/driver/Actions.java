@@ -75,8 +75,9 @@ public interface Actions {
      * Makes {@code shard} take over the slots in {@code piece} and their data, as one step of a merge. The shard
      * {@code from} has already stopped serving these slots.
      *
-     * <p>Every shard has an epoch, which is the version number of its set of slots. When the shard {@code from} stopped
-     * serving the slots, its epoch became {@code epoch}. This request gives {@code shard} the same epoch.
+     * <p>Every shard has an epoch, which is the version number of its set of slots. The parameter {@code epoch} is the
+     * epoch that the shard {@code from} got when it stopped serving the slots. This request sets the epoch of the
+     * receiving {@code shard} to the same value.
      */
     Answer absorb(int shard, int from, long epoch, SlotRange piece);
 
@@ -92,9 +93,9 @@ public interface Actions {
      * epoch, which is the version number of its set of slots. The delayed request is valid only while the epoch is
      * {@code expectedEpoch}. This method changes the epoch to {@code epoch}, so the shard ignores the delayed request.
      *
-     * <p>The answer "done" does not prove that the delayed request was cancelled. It means only that the shard's epoch
-     * (the version number of its set of slots) is no longer {@code expectedEpoch}. The epoch also changes if the
-     * delayed request takes effect before this call does.
+     * <p>The answer "done" does not prove that this call cancelled the delayed {@code split} or {@code give} request.
+     * That request may have taken effect first, which also changes the shard's epoch (the version number of its set of
+     * slots). "Done" means only that the epoch is no longer {@code expectedEpoch}.
      *
      * @param epoch the new epoch (version number of the set of slots) that the shard gets if this call arrives before
      *     the delayed request; the shard keeps its slots

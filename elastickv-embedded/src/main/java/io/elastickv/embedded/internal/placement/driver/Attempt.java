@@ -46,8 +46,9 @@ final class Attempt {
         if (answer.state() == Answer.State.NO_LEADER) {
             unansweredMillis = now;
         } else if (texts.size() < MAX_TEXTS && texts.add(answer.text())) {
-            // Count an answer as progress only if this step has never received the same text before. If any change of
-            // text counted, a step that alternates between two failure messages would never be detected as stalled.
+            // Count an answer as progress only if its text is new to this step of the operation. It is not enough that
+            // the text differs from the previous answer. A step that alternates between two failure messages would then
+            // never be detected as stalled.
             progressMillis = now;
         }
         if (!answer.text().isEmpty()) {

@@ -208,9 +208,9 @@ final class MergeSteps implements Steps {
     /**
      * Returns whether the target shard of the merge, {@code left}, already owns the slots in {@code piece}.
      *
-     * <p>The merge needs this check if the response to {@link Actions#absorb} was lost. Sending that request again does
-     * not always work. The request goes to the source shard, and the source shard cannot be reached after its last
-     * slots have moved.
+     * <p>If the response to {@link Actions#absorb} was lost, the merge uses this method to find out whether the slots
+     * have moved. Repeating the {@code absorb} request does not always work, because the request goes to the shard that
+     * gives up the slots. That shard cannot be reached after its last slots have moved.
      */
     private static boolean hasAbsorbed(CatalogShard left, long epoch, SlotRange piece, DriverContext context) {
         Ownership owned = context.actions().ownership(left.id());

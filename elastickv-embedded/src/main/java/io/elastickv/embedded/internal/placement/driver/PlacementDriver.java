@@ -234,8 +234,9 @@ public final class PlacementDriver {
     private static Plan planForSelf(Views views, long now) {
         Plan plan = Planner.plan(views.self(), Loads.NONE, now);
         List<Plan.Step> steps = new ArrayList<>(plan.operations());
-        // This plan must not remove drained nodes from the cluster. The planner was shown only the catalog's own Raft
-        // group and no shards. It may therefore take a node for empty although the node still holds replicas of shards.
+        // The planner saw only the Raft group that stores the cluster's metadata (the catalog), and no shards. A node
+        // that is being drained may therefore look empty although it still holds replicas of shards. So drop every step
+        // that would remove a node from the cluster.
         steps.removeIf(step -> step.operation() instanceof Operation.ReleaseNode);
         return new Plan(steps, plan.notDone(), plan.summary());
     }

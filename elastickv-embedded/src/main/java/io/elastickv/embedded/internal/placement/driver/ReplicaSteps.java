@@ -106,9 +106,9 @@ final class ReplicaSteps implements Steps {
         String why = operation.at().note();
         return switch (answer.state()) {
             case DONE -> {
-                // The replica is absent, but a delayed request to add it may still take effect. Such a request is
-                // assumed to be in flight for at most settleMillis. The rollback is therefore complete only when the
-                // replica has stayed absent for that long.
+                // The new replica is absent, but a delayed request to add it may still take effect. Such a request is
+                // assumed to arrive within settleMillis. Undoing the addition is therefore complete only when the
+                // replica has stayed absent for settleMillis.
                 yield attempt.hasSettled(context)
                                 && context.now() - context.period().seenSince(operation)
                                         >= context.settings().settleMillis()

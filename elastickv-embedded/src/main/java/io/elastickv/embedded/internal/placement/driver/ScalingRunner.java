@@ -72,8 +72,8 @@ public final class ScalingRunner {
     /**
      * Evaluates the policy and executes the decision. Call this method about once per second.
      *
-     * @param lately tests whether an operation finished recently. The application is notified only of recent node
-     *     removals, because a previous leader of the metadata's Raft group has already reported the older removals.
+     * @param lately tests whether an operation finished recently. This method notifies the application only of recent
+     *     node removals. Older removals were already reported by the node that led the metadata's Raft group earlier.
      * @param opsPerSecond the load by node name, for the nodes that have reported it recently
      * @throws CatalogException if a node could not be marked as draining; a later call tries again
      */

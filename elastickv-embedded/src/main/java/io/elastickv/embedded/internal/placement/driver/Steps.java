@@ -44,8 +44,8 @@ public interface Steps {
      * still owns all its slots.
      *
      * @param epoch the epoch that the shard would have after the pending change
-     * @return the shard's record with the new epoch if the split or merge request was cancelled. The result is null if
-     *     that request has already taken effect, and also if the outcome is not known yet.
+     * @return the shard's record with the new epoch (the version of its set of slots) if the split or merge was
+     *     cancelled. Null if the split or merge has already taken effect. Also null if the outcome is not known yet.
      */
     static @Nullable CatalogShard fence(CatalogShard shard, long epoch, DriverContext context) {
         Answer fenced = context.actions().fence(shard.id(), shard.epoch(), epoch);

@@ -92,8 +92,9 @@ public final class LoadTable {
         Received before = byNode.get(report.node());
         boolean overtaken = before != null
                 && report.wallMillis() < before.report.wallMillis()
-                // If the stored report has expired, accept the new report even if its timestamp is older. A report is
-                // not delayed for that long, so the older timestamp means that the sender's clock was set back.
+                // If the stored report has expired (after SILENT_MILLIS), accept the new report even if its timestamp
+                // is older. No report takes that long to arrive, so the older timestamp means that the sender's clock
+                // was set back.
                 && nowMillis - before.atMillis < SILENT_MILLIS;
         if (!overtaken) {
             if (before != null) {

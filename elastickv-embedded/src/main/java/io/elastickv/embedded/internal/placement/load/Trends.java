@@ -11,8 +11,9 @@ import java.util.Map;
  * <p>A moving average reacts slowly. After a shard's load has stopped, the average shows the shard as busy for several
  * more seconds, and the planner would move shards needlessly.
  *
- * <p>This class notices a change of load sooner than the moving average does. It takes the averages from two reports of
- * the shard's leader, and computes the actual rate between the two reports.
+ * <p>This class notices a change in a shard's load sooner than the moving average does. The shard's leader reports the
+ * moving average repeatedly. From two such reports, this class computes the actual load in the time between the
+ * reports.
  */
 final class Trends {
 
@@ -35,8 +36,9 @@ final class Trends {
     /**
      * A stopped load counts as resumed once the latest measured rate reaches this fraction of the moving average.
      *
-     * <p>The threshold must be above 0.5 because of timing errors. A report can contain a measurement that is half a
-     * second old. With such a report, a shard that has no load can seem to run at half of its average rate.
+     * <p>A shard without load can seem to run at half of its average rate, because a report can contain a measurement
+     * that is half a second old. The threshold must therefore be above 0.5, or such a shard's load would wrongly count
+     * as resumed.
      */
     private static final double RESUMED_FROM = 0.75;
 
@@ -76,8 +78,8 @@ final class Trends {
                 || (before.slots().length == 0 && before.readsPerSecond() + before.writesPerSecond() > 0)) {
             return Trend.STEADY; // The rates of the slots are unknown.
         }
-        // Compare only the slots that the shard still owns. A split lowers the shard's average load by taking slots
-        // away, which must not be mistaken for a load that has stopped.
+        // Compare the earlier and the current load only for the slots that the shard still owns. A split takes slots
+        // away and so lowers the shard's average load. That drop must not look as if the requests had stopped.
         double old = sum(before, slots[0], slots[slots.length - 1]);
         double average = sum(now, slots[0], slots[slots.length - 1]);
         double kept = Math.exp(-seconds / LoadMeter.FAST_SECONDS);

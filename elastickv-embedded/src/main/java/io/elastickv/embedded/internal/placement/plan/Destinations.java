@@ -24,9 +24,9 @@ final class Destinations {
      * Limits the time that one run of the planner spends searching for nodes that can take a replica. Once the run has
      * rejected this many candidate nodes, each further search examines only {@link #SHORT_SEARCH} nodes.
      *
-     * <p>Without a limit on the search, a large cluster in which most nodes are full would need seconds to try every
-     * node for every shard. The planner handles the most loaded nodes first, so their shards still get a complete
-     * search.
+     * <p>In a large cluster where most nodes are full, trying every node as a destination for every shard would take
+     * seconds. The search is therefore limited. The planner handles the shards of the most loaded nodes first, before
+     * the limit is reached, so those shards still get a complete search.
      */
     private static final int MOST_REJECTIONS = 500_000;
 

@@ -7,9 +7,8 @@ import org.jspecify.annotations.Nullable;
  * spread over the shard's replicas and its writes are rate-limited. A split would not help: the key belongs to a single
  * slot, so its whole load would just move to another shard.
  *
- * <p>The special handling of a hot key ends in either of two cases. The first case is that the shard is no longer hot.
- * The second case is that the key's share of the shard's load has fallen well below the threshold that started the
- * special handling.
+ * <p>Relief for a hot key (spreading its reads and limiting its writes) ends when the shard is no longer hot. Relief
+ * also ends when the key causes a much smaller share of the shard's load than is needed to start relief.
  */
 final class HotKeyRule {
 
@@ -27,8 +26,8 @@ final class HotKeyRule {
 
     void apply() {
         for (int s = 0; s < shards.size; s++) {
-            // A new placement driver has no load reports at first. A missing report must not be mistaken for a low
-            // load, which would end the special handling of the shard's hot keys.
+            // A new placement driver has no load reports at first. Do not mistake a missing report for a low load. That
+            // mistake would end the relief of the shard's hot keys (spreading their reads and limiting their writes).
             if (shards.hasLoadReport[s] && !shards.state(s).relieved().isEmpty()) {
                 endRelief(s);
             }

@@ -12,16 +12,17 @@ import java.util.List;
  * <ol>
  *   <li>If an election has moved a shard's leadership away from the preferred node, the leadership is transferred back.
  *       The preferred node is the target of the shard's latest leadership transfer.
- *   <li>Leaderships move from nodes with much leader work to nodes with little leader work, judged by the long-term
- *       average. Even a small difference is corrected, unless the transfer would unbalance the nodes' total loads.
+ *   <li>Nodes with a high load from leading shards pass leaderships to nodes where that load is low. The long-term
+ *       averages are compared. Even a small difference is corrected, unless the transfer would unbalance the nodes'
+ *       total loads.
  * </ol>
  *
  * <p>In an idle cluster, there is no load to balance. The rule then evens out the number of shards that each node
  * leads.
  *
- * <p>A cluster may have load although no node needs to shed any (see {@link Shortage}). In that case, the rule's second
- * stage does not even out the leaders' load. That stage only gives more leaderships to nodes that lead far fewer slots
- * than average, such as new nodes.
+ * <p>If the cluster has load but no node needs to shed any (see {@link Shortage}), this rule does not even out the
+ * leaders' load. Instead, the rule's second stage only gives more leaderships to nodes that lead far fewer slots than
+ * average, such as new nodes.
  *
  * <p>Leaderships cannot move in a cycle while the shards' loads are constant. A transfer is planned only if both nodes
  * end up with clearly less load than the busier node had before. Every transfer therefore lowers the sum of the squares
@@ -34,8 +35,9 @@ final class LeaderBalance {
      * The minimum benefit of a leadership transfer, as a fraction of the load that the transfer moves. The benefit is
      * {@code max(loadA, loadB)} before the transfer minus the same value afterwards, where A and B are the two nodes.
      *
-     * <p>With few shards, a good balance may be impossible, so the planner never stops looking for transfers. Without a
-     * minimum benefit, measurement noise would then keep causing transfers that barely help.
+     * <p>The minimum benefit prevents pointless leadership transfers. With few shards, the load may be impossible to
+     * balance well, so the planner never stops looking for transfers. Without the minimum, measurement noise would keep
+     * causing transfers that barely help.
      */
     private static final double LEAST_PART = 0.5;
 
@@ -169,9 +171,10 @@ final class LeaderBalance {
     }
 
     /**
-     * Returns the smallest shard value, in the unit of {@code measure}, that justifies moving a shard's leadership off
-     * the node. The threshold is a quarter of the average value of the shards that the node leads. Moving a shard below
-     * the threshold would reroute clients without noticeably changing the load.
+     * Returns how much a shard must contribute to {@code measure}, in that measure's unit, to justify moving the
+     * shard's leadership off the node. The threshold is a quarter of the average contribution of the shards that the
+     * node leads. Moving the leadership of a shard below the threshold would reroute clients without noticeably
+     * changing the load.
      */
     private double worthwhile(Measure measure, int node) {
         double sum = 0;

@@ -60,9 +60,10 @@ final class LoadSplits {
      * the first split moves half of the pieces together into the new shard. Later runs of the planner then split both
      * shards further, in parallel.
      *
-     * <p>The new shard starts on the same nodes as the original shard, so its load must still get to the target node.
-     * If the target node has a follower, the split operation can make that follower the new shard's leader. If the
-     * target node has no replica, the next run of the planner moves one there.
+     * <p>The split is meant to shift load to another node, the target node. However, the new shard starts on the same
+     * nodes as the original shard. If the target node has a follower of the shard, the split operation can make that
+     * follower the new shard's leader. If the target node has no replica, the next run of the planner moves a replica
+     * of the new shard there.
      */
     void split(int shard) {
         List<Shift> all = Division.of(shard, planning, destinations);

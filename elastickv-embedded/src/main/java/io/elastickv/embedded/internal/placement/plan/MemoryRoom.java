@@ -49,9 +49,9 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
          * The estimated memory use may exceed the node's limit by 8 %. Used when a node has lost its data and gets one
          * of its former replicas back.
          *
-         * <p>Without the extra 8 %, a node that was full before losing its data could not get all its replicas back.
-         * The same replicas would seem not to fit, because the estimate exceeds their real size and includes temporary
-         * memory for copying.
+         * <p>The memory estimate for a replica exceeds the replica's real size and includes temporary memory for
+         * copying. If a full node loses its data, its former replicas therefore seem too large to fit again. Allowing 8
+         * % over the node's memory limit lets the node get all of them back.
          */
         OVERDRAFT(-0.08);
 

@@ -19,8 +19,8 @@ final class MemoryTracker {
      * A merge moves data in chunks, and the planner assumes that a chunk has at most {@code heapLimit / CHUNK_DIVISOR}
      * bytes. The heap limit is the heap usage at which a node refuses writes.
      *
-     * <p>A chunk can exceed the assumed size only if the chunk is a single large slot. The planner does not cover this
-     * case. Instead, the running merge checks that such a chunk fits into memory.
+     * <p>A chunk of a merge can be larger than the planner assumes, but only if the chunk consists of one large slot.
+     * The planner ignores this case. Instead, the merge itself checks that such a chunk fits into memory.
      */
     private static final int CHUNK_DIVISOR = 8;
 
@@ -108,9 +108,10 @@ final class MemoryTracker {
     /**
      * Returns the additional memory that a node needs while the shard {@code right} is merged into its neighbor.
      *
-     * <p>A merge copies the data of the shard "right" into the neighboring shard, one chunk at a time. A node with
-     * on-heap storage frees each old chunk as soon as the chunk has moved. A node with off-heap storage frees the old
-     * chunks only when the emptied shard is deleted. Until then, the off-heap node holds that shard's data twice.
+     * <p>A merge copies the data of the shard {@code right} into the neighboring shard, one chunk at a time. A node
+     * with on-heap storage frees each original chunk as soon as the chunk has moved. A node with off-heap storage frees
+     * the original chunks only when the shard {@code right} is deleted. Until then, the off-heap node holds that
+     * shard's data twice.
      */
     private Footprint growthInMerge(int right, int node) {
         Footprint whole = footprints[right];

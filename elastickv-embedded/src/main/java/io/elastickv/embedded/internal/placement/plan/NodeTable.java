@@ -16,9 +16,9 @@ final class NodeTable {
     static final int UNKNOWN = -1;
 
     /**
-     * How long the planner prefers other nodes after a node has failed to take a new replica. The unit is
-     * {@link PlanSettings.Cooldowns#failureMillis}, the pause between two attempts. The period spans several attempts
-     * so that the planner gets to try the other nodes.
+     * After a node has failed to take a new replica, the planner prefers other nodes for a period. The period is this
+     * constant times {@link PlanSettings.Cooldowns#failureMillis}, the pause between two attempts. The period spans
+     * several attempts so that the planner gets to try the other nodes.
      */
     private static final int DOUBTFUL_COOLDOWNS = 12;
 

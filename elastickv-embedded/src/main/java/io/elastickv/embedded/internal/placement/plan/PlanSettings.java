@@ -109,15 +109,16 @@ public record PlanSettings(
      *     {@code start} provides hysteresis
      * @param gain the minimum improvement that an operation between two nodes must bring. The improvement is the drop
      *     in the maximum of the two nodes' loads.
-     * @param leaderStart like {@code start}, the factor at which balancing starts, but applied only to the work that
-     *     nodes do as shard leaders. The value is closer to 1 than {@code start}, because a leadership transfer moves
-     *     no data.
+     * @param leaderStart the equivalent of {@code start} for the load that results from leading shards. Balancing this
+     *     load only transfers leaderships and moves no data. It may therefore start at a smaller imbalance, so the
+     *     value is closer to 1 than {@code start}.
      * @param leaderStop the equivalent of {@code stop} for the load that results from leading shards
-     * @param scarce the utilization from which a node is short of capacity. At this utilization, a request waits in the
-     *     queue for several times its service time, and the wait grows quickly with more load.
-     * @param room the highest utilization at which a node may take load from a node that is short of capacity. Nodes on
-     *     the same machine measure almost the same utilization, and must not shift load to each other. The value is
-     *     therefore well below {@code scarce}, the utilization from which a node is short of capacity.
+     * @param scarce the utilization threshold at which a node starts to count as short of capacity. At this
+     *     utilization, a request waits in the queue several times as long as it takes to process. The wait grows
+     *     quickly with more load.
+     * @param room the highest utilization at which a node may take load from an overloaded node. A node is overloaded
+     *     once its utilization reaches {@code scarce}. Nodes on the same machine measure almost the same utilization,
+     *     and must not shift load to each other. {@code room} is therefore well below {@code scarce}.
      */
     public record Balance(
             double start, double stop, double gain, double leaderStart, double leaderStop, double scarce, double room) {

@@ -24,9 +24,9 @@ final class ReplicaBalance {
     private static final double BASE_BYTES = 64 << 20;
 
     /**
-     * How long this rule spares nodes that have run out of CPU capacity, starting at the end of the latest operation
-     * that spread load. During this time, a replica move waits if its target or the shard's leader is such a node. See
-     * {@link #mustWait} for the exception.
+     * The time for which this rule postpones replica moves that would burden a node without spare CPU capacity. A move
+     * burdens the node that receives the replica and the shard's leader. The time starts when the latest load-balancing
+     * operation ends. {@link #mustWait} describes which moves are never postponed.
      */
     private static final long POSTPONED_MILLIS = 600_000;
 
@@ -87,8 +87,9 @@ final class ReplicaBalance {
     /**
      * Returns how far a node's replica count may deviate from the mean without triggering a move.
      *
-     * <p>{@code difference} is the deviation, in replicas, that the balancing threshold allows. A small deviation is
-     * widened, so that a node may always be one replica above or below the mean. For example, 0.3 becomes 1.3.
+     * <p>{@code difference} is how many replicas above or below the mean a node may be, according to the balancing
+     * threshold. This method raises a small value, so that a deviation of one replica is always allowed. For example,
+     * 0.3 becomes 1.3.
      *
      * <p>Widening stops at 2, so 1.5 becomes 2 and 3 stays 3. With more widening, a node without any replicas could
      * count as balanced and never receive a replica.
@@ -201,8 +202,8 @@ final class ReplicaBalance {
     }
 
     /**
-     * Returns whether a replica move must be postponed. A move is postponed if load was spread recently and the move
-     * would use CPU time on a node that has none to spare.
+     * Returns whether a replica move must be postponed. A move is postponed if the planner has recently rebalanced
+     * load, and the target node or the shard's leader has no CPU time to spare.
      *
      * <p>A replica move is never postponed if its target has very few replicas and very little load, as a new node
      * does.

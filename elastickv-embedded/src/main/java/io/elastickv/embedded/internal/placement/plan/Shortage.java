@@ -17,23 +17,23 @@ package io.elastickv.embedded.internal.placement.plan;
  * <p>High CPU utilization does not always mean that a node is full. With few requests, a node works in small,
  * inefficient batches, although it could handle far more requests in larger batches.
  *
- * <p>A busy CPU normally keeps a node from receiving more load. The exception is a node that already takes part in
- * spreading load (see {@link SpreadingNodes}). The planner expects that node to cope with more load by processing
- * requests in larger batches.
+ * <p>The planner normally gives no more load to a node whose CPU is busy. The exception is a node that is already
+ * involved in the current redistribution of load (see {@link SpreadingNodes}). The planner expects that node to cope
+ * with more load by processing requests in larger batches.
  *
- * <p>Larger batches do not help a node that has a busy CPU but far less than the mean load. Other work must be using
- * that CPU, so the node does not count as having spare capacity.
+ * <p>If a node's CPU is busy although the node has far less than the mean load, other work must be using that CPU.
+ * Processing requests in larger batches would not help, so the node does not count as having spare capacity.
  *
- * <p>If a node's load report does not include the CPU utilization, the planner looks only at the node's share of the
- * total load. Depending on that share, the node may give up load or take load.
+ * <p>If a node's load report does not include the CPU utilization, the planner judges the node only by its share of the
+ * cluster's total load. That share alone decides whether the planner may move load away from the node or to the node.
  *
  * <p>A node that has sent no load report is treated neutrally: it does not count as short of capacity, and it does not
  * count as having spare capacity. Reports are missing shortly after a placement driver has started, because the nodes'
  * first reports arrive at different times.
  *
- * <p>CPU capacity is ignored if every shard's load is roughly proportional to its number of slots. In that case, the
- * nodes' loads differ only because some nodes have more slots than others. The planner then gives every node, including
- * a new node, its fair share, even if no node is short of capacity.
+ * <p>If every shard's load is roughly proportional to its number of slots, the nodes' loads differ only because some
+ * nodes have more slots than others. In that case, the planner ignores CPU capacity. It gives every node, including a
+ * new node, a fair share of the load, even if no node is short of CPU.
  */
 final class Shortage {
 
@@ -51,9 +51,9 @@ final class Shortage {
     private static final double LEAST_ELASTIC = 0.4;
 
     /**
-     * Limits how much load one shard may have while the load still counts as evenly spread over the slots. In a cluster
-     * with at least this many active nodes, the limit is {@code 1 / LEAST_PARTS} of the total load. If fewer shards
-     * carry the load, their totals say too little about the individual slots.
+     * The load counts as evenly spread over the slots only if no shard has more than {@code 1 / LEAST_PARTS} of the
+     * total load. A cluster with fewer than {@code LEAST_PARTS} active nodes divides by its number of active nodes
+     * instead. If only a few shards carry the load, their totals say too little about the individual slots.
      */
     private static final int LEAST_PARTS = 4;
 
@@ -75,9 +75,10 @@ final class Shortage {
             use[n] = loads.useOf(nodes.name(n));
             busiest = nodes.load[n] > mean && use[n] > busiest ? use[n] : busiest;
         }
-        // A node may take load only if its utilization is at most "roomy", which is clearly below that of the busiest
-        // node. The gap excludes nodes that share a resource with the busiest node, because they measure nearly the
-        // same utilization. Only nodes above the mean load give up load, so only they can count as the busiest.
+        // "roomy" is the highest CPU utilization at which a node may take load, and is clearly below the busiest node's
+        // utilization. Nodes that share a resource with the busiest node measure nearly the same utilization, so the
+        // gap keeps them from taking load. The busiest node is chosen among the nodes above the mean load, because only
+        // those nodes give up load.
         double roomy = Math.max(balance.room(), busiest - (scarce - balance.room()));
         int open = 0;
         for (int n = 0; n < nodes.size; n++) {
@@ -92,9 +93,9 @@ final class Shortage {
             // A node that is short of CPU capacity needs to shed load only if it carries more than the mean load. If
             // the node carries less, something else is using its CPU, and moving load would not help.
             //
-            // If a node's CPU utilization is unknown, the threshold for shedding load is lower: well below the mean.
-            // The planner then keeps balancing by load, and can correct even small differences in the work of leading
-            // shards.
+            // If a node's CPU utilization is unknown, the node may shed load even if it carries less than the mean: its
+            // threshold is well below the mean load. The planner then keeps balancing by load, and can correct even
+            // small differences in the work that nodes do as shard leaders.
             none &= !reason[n] || nodes.load[n] <= (use[n] >= scarce ? mean : mean / balance.start());
         }
         nowhere = none;

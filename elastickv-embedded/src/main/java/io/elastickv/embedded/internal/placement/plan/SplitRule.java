@@ -16,18 +16,19 @@ final class SplitRule {
 
     private static final Rule RULE = Rule.SPLIT;
     /**
-     * The threshold for choosing a leadership transfer over a split. To even out two nodes, some fraction of one
-     * shard's leader work has to move. A smaller fraction than this threshold is split off. From the threshold upwards,
-     * {@link LeaderBalance} transfers the leadership of the whole shard.
+     * Decides between splitting a shard and transferring its leadership. To even out two nodes, some fraction of the
+     * work of leading the shard has to move. If that fraction is below this threshold, the fraction is split off as a
+     * new shard. Otherwise, {@link LeaderBalance} transfers the leadership of the whole shard.
      *
-     * <p>For example, node A has a leader load of 100 and node B of 40, so 30 has to move. If A leads a shard with a
-     * load of 36, then 30 is more than 75 % of that shard. The whole shard's leadership therefore moves to B.
+     * <p>For example, the work of leading shards puts a load of 100 on node A and 40 on node B. To even out the nodes,
+     * a load of 30 has to move. Suppose that A leads a shard with a load of 36. Since 30 is more than 75 % of 36, the
+     * whole shard's leadership moves to B.
      */
     private static final double LEAST_FOR_TRANSFER = 0.75;
     /**
-     * The minimum share of the cluster's load that must come from leading shards. Below this share, evening out the
-     * leaders' work gains too little, so no shard is split for that purpose. For example, the share is almost 0 if the
-     * load is mostly reads of a hot key that all replicas serve.
+     * Shards are split to even out the leaders' work only if that work is at least this fraction of the cluster's load.
+     * Below this fraction, a split gains too little. For example, the leaders' fraction is almost 0 if the load is
+     * mostly reads of a hot key that all replicas serve.
      */
     private static final double LEAST_LED = 0.25;
 

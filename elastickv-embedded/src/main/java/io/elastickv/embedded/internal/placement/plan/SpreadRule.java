@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
  * replica moves and splits. It chooses the {@link Shift} that evens out the most load for the least effort. As a
  * result, a shard is split only if moving whole shards is clearly worse. A shard without load is never chosen.
  *
- * <p>The rule prefers waiting for a good operation to starting a worse operation now. Suppose that the best move or
- * transfer is delayed by a limit on moves or on transfers per minute. The rule then pretends that the operation has
- * happened, and plans the rest. One run of the planner thus works out the complete target layout.
+ * <p>The rule prefers waiting for a good operation to starting a worse operation now. Suppose that the best replica
+ * move or leadership transfer must wait, because only a limited number may start per minute. The rule then pretends
+ * that this operation has happened, and plans the remaining operations. One run of the planner thus works out the
+ * complete target layout.
  *
  * <p>Under a constant load, the rule eventually stops moving load. Each shift of load between two nodes clearly lowers
  * the maximum of their loads. Each shift therefore also lowers the sum of the squares of all nodes' loads, and that sum
@@ -36,12 +37,12 @@ final class SpreadRule {
     private static final double UNAVOIDABLE_WEIGHT = 10;
 
     /**
-     * Limits how far one run of the planner plans ahead. The rule also plans moves and transfers that cannot start yet
-     * because of a limit on moves or on transfers per minute. Planning thousands of such operations would take seconds
-     * in a large cluster.
+     * Limits how many delayed operations one run of the planner plans. A replica move or a leadership transfer is
+     * delayed if it cannot start yet, because of a limit on moves or on transfers per minute. In a large cluster,
+     * planning thousands of delayed operations would take seconds.
      *
-     * <p>The first 64 operations that cannot start yet do not interrupt the planning. After that, the rule stops
-     * planning for a node as soon as one of the node's operations cannot start.
+     * <p>One run of the planner may plan 64 moves and transfers that cannot start yet. After that, each further
+     * operation that cannot start ends the planning for the node that the operation would relieve.
      */
     private static final int MOST_DELAYED = 64;
 
@@ -208,8 +209,9 @@ final class SpreadRule {
         double load = shift.load(shards);
         double after = nodes.load[shift.to()] + load;
         boolean overshoots = after > balance.stop() * mean;
-        // A move keeps saturated nodes busy for seconds, so the last moves need an additional margin. Without the
-        // margin, measurement noise would keep small shards moving among nodes whose loads are already almost even.
+        // Moving a replica keeps saturated nodes busy for seconds. When the nodes' loads are already almost even, a
+        // move must therefore bring an extra gain, the margin. Without the margin, measurement noise would keep small
+        // shards moving among these nodes.
         double margin = shift.copiesData(shards) && finishing.get(shift.from()) ? balance.gain() * mean : 0;
         boolean wanted = (isOverloaded(shift.from()) && nodes.load[shift.from()] > balance.stop() * mean + margin)
                 || (underloaded.get(shift.to())

@@ -76,9 +76,9 @@ final class SpreadingNodes {
     }
 
     /**
-     * Returns whether moving the shard's leadership or a replica to the node {@code to} would interfere with load
-     * spreading that is in progress. The result is true if {@code to} or the shard's leader is involved in the
-     * spreading.
+     * Returns whether a move would interfere with the planner's ongoing work to spread the load of a hot spot. The move
+     * would give the shard's leadership or one of its replicas to the node {@code to}. The result is true if the node
+     * {@code to} or the shard's leader takes part in spreading the load.
      */
     boolean isDisturbedBy(int shard, int to) {
         return involves(shards.leader[shard]) || involves(to);

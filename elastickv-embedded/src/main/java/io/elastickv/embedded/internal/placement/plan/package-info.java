@@ -72,10 +72,10 @@
  *       at the lower value {@code mean * stop}. A node between the thresholds sheds load only if its balancing is
  *       already in progress. The planner tells this from the history of recent operations (see
  *       {@link io.elastickv.embedded.internal.placement.plan.SpreadingNodes}).
- *   <li>A leadership transfer or a replica move must lower the higher of its two nodes' loads by at least the setting
- *       {@code gain}. Each such operation makes the loads more even: the sum of the squared node loads falls by at
- *       least {@code 2 * movedLoad * gain}. That sum cannot fall below zero, so under a constant load the planner
- *       eventually stops.
+ *   <li>A leadership transfer or a replica move shifts load between two nodes. Afterwards, the higher of the two loads
+ *       must be lower than before by at least the setting {@code gain}. Each such operation evens out the loads, and
+ *       reduces the sum of the squared node loads by at least {@code 2 * movedLoad * gain}. That sum cannot fall below
+ *       zero, so under a constant load the planner eventually stops.
  *   <li>Some operations balance a count, such as the number of leaders or replicas per node, instead of the load. Such
  *       an operation must not raise a node's total load above {@code mean * stop}, the level at which load balancing
  *       stops.

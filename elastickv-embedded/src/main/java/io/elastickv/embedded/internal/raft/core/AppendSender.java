@@ -173,9 +173,10 @@ final class AppendSender {
         List<LogEntry> entries = List.of();
         if (s.log.isCached(peer.nextIndex)) {
             build(peer.nextIndex, s.config.maxInFlightBytes());
-            // Never send a probe (a request that tests where the logs match) on the bulk connection. A heartbeat could
-            // overtake the probe there, and the probe's entries would then be sent twice. If the entries would need the
-            // bulk connection, send the probe without entries.
+            // A probe is a request that tests where the logs match. Never send a probe on the bulk connection, which
+            // carries large messages. A heartbeat on the fast connection could overtake the probe, and the probe's
+            // entries would then be sent twice. If the entries would need the bulk connection, send the probe without
+            // entries.
             entries = peer.window.needsBulk(builtBytes) ? List.of() : builtEntries;
         }
         sendFast(peer, append(peer.nextIndex - 1, entries));
@@ -197,9 +198,9 @@ final class AppendSender {
 
     private boolean trySend(Progress peer, List<LogEntry> entries, long bytes, boolean backlog) {
         long endIndex = peer.nextIndex - 1 + entries.size();
-        // Normally, only large requests use the bulk connection. Switching to the other connection would pause sending
-        // until all bulk requests in flight have arrived. If more entries are waiting to be sent, avoid that pause by
-        // keeping even a small request on the bulk connection.
+        // Normally, large requests use the bulk connection, and small requests use a second connection. Switching to
+        // the second connection pauses sending until all bulk requests in flight have arrived. If more entries are
+        // waiting to be sent, avoid that pause by keeping even a small request on the bulk connection.
         boolean bulk = peer.window.needsBulk(bytes) || (backlog && peer.window.hasBulkInFlight());
         if (!peer.window.tryAdd(endIndex, bytes, bulk, s.nowNanos)) {
             return false;

@@ -48,9 +48,9 @@ final class AppendWindow {
      *   <li>The bulk connection may still hold earlier append requests that the follower will reject.
      * </ul>
      *
-     * <p>To find out when the bulk connection's backlog has cleared, the leader sends a single append request on that
-     * connection and waits. The connection preserves order, so the backlog is gone once the request has arrived. Until
-     * then, the leader sends no further entries on either connection.
+     * <p>The leader detects the end of a backlog on the bulk connection by sending a single append request on that
+     * connection. Messages arrive in order, so the backlog is gone once this request has arrived. Until then, the
+     * leader sends the follower no further entries, on either the bulk connection or the fast connection.
      */
     private boolean recovering;
 
@@ -128,10 +128,10 @@ final class AppendWindow {
         if (allArrived()) {
             retryAtNanos = nowNanos + retryDelayNanos;
         } else if (viaBulk != bulk) {
-            // Requests are still in flight on the other connection. This request must wait, so that it cannot overtake
-            // them. A waiting large request stops all sending until the requests in flight have arrived. A waiting
-            // small request is simply tried again. With new entries it may become large, and can then use the bulk
-            // connection without waiting.
+            // Earlier requests are still in flight on the other connection, so this request must wait, or it could
+            // overtake them. If this request is large, all sending stops until the earlier requests have arrived. If
+            // this request is small, it is simply tried again later. By then, new entries may have made it large enough
+            // for the bulk connection, where it need not wait.
             draining = viaBulk;
             return false;
         }

@@ -24,16 +24,17 @@ import java.util.List;
  * the loss in one of two ways:
  *
  * <ul>
- *   <li>A majority votes for the candidate without reporting a loss in term 4 or later. If the candidate lacked a
- *       committed entry of term 4, at least one of those voters would have refused the candidate.
- *   <li>So many voters report a loss in term 4 or later that the other voters cannot form a majority. For example, two
- *       of three voters report the loss. Waiting is then pointless, so any majority of votes elects the candidate.
- *       Entries that the candidate lacks are lost.
+ *   <li>A majority votes for the candidate, and none of these voters reports lost entries of term 4 or later. The
+ *       candidate then has every committed entry of term 4, because otherwise at least one of these voters would have
+ *       refused its vote.
+ *   <li>Too few voters are unaffected to form a majority, because the rest report that they may have lost entries of
+ *       term 4 or later. For example, two of three voters report such a loss. Waiting for an unaffected majority is
+ *       pointless, so any majority of votes elects the candidate. Entries that the candidate lacks are lost.
  * </ul>
  *
- * <p>A voter's lost entries do not matter if the candidate's last entry is from a later term. For example, a voter may
- * have lost entries of term 4, and the candidate's last entry has term 5. The candidate already has the committed
- * entries of term 4:
+ * <p>A voter may have lost log entries. The loss does not affect the election if the candidate's last entry has a later
+ * term than the lost entries. For example, suppose that the lost entries have term 4 and the candidate's last entry has
+ * term 5. The candidate then already has the committed entries of term 4:
  *
  * <ul>
  *   <li>The leader of term 5 had all committed entries of term 4 when it was elected. (Entries that an earlier data

@@ -21,9 +21,9 @@ final class Elections {
      * How long a candidate may wait for all voters to respond. The wait is measured in election timeouts, counted from
      * the last time that the candidate knew a leader.
      *
-     * <p>Normally a majority of votes is enough. However, a voter in that majority may have lost the tail of its log.
-     * The candidate then waits for the remaining voters, because one of them may still have the lost entries. After the
-     * time limit, the election proceeds without the voters that have not responded.
+     * <p>Normally a candidate needs only a majority of votes. However, if a voter in that majority may have lost the
+     * tail of its log, the candidate also waits for the remaining voters. One of those voters may still have the lost
+     * entries. When this wait times out, the election proceeds without the voters that have not responded.
      */
     static final int WAIT_FOR_ALL_VOTES_TIMEOUTS = 6;
 
@@ -77,7 +77,7 @@ final class Elections {
      *
      * <ul>
      *   <li>The member is a voter, or is a former voter whose removal may still be uncommitted. As a last resort, a
-     *       learner also qualifies after a long time without a known leader.
+     *       learner (a non-voting member) also meets this condition if it has known no leader for a long time.
      *   <li>The member's state machine reflects all entries that compaction has removed from its log.
      *   <li>The member is allowed to vote ({@link #mayVote}). A possible loss of log entries normally rules this out.
      * </ul>
@@ -108,8 +108,9 @@ final class Elections {
      *
      * <ol>
      *   <li>A leader sends entries only to the learner, and then fails permanently.
-     *   <li>Another member, C, campaigns. An entry in C's log has promoted the learner to a voter, so C needs the
-     *       learner's vote. The learner does not know of its promotion, because its own log lacks that entry.
+     *   <li>Another member, C, campaigns and needs the learner's vote, because C's log contains an entry that promotes
+     *       the learner to a voter. The learner's own log lacks that entry, so the learner does not know of its
+     *       promotion.
      *   <li>The learner refuses to vote for candidate C, because the learner's log is longer than C's log. The group
      *       then has no leader until the learner itself campaigns.
      * </ol>

@@ -266,9 +266,9 @@ final class Follower {
      * member also acknowledges the snapshot's entries. The member then assumes that those entries match the leader's
      * log.
      *
-     * <p>This member may acknowledge a new leader's snapshot to an old leader, whose entries at the same indexes
-     * differ. The acknowledgement cannot make the old leader commit those entries. A majority has already voted for the
-     * new leader and rejects the old leader's requests.
+     * <p>This member may install a snapshot from a new leader, but send the acknowledgement to an old leader. The old
+     * leader may have different entries at the same indexes. Even so, the old leader cannot commit those entries,
+     * because a majority has already voted for the new leader and rejects the old leader's requests.
      */
     void snapshotInstalled(long index, boolean leaderKnown) {
         baseIsInstalled = true;

@@ -116,9 +116,9 @@ final class Leader {
     }
 
     /**
-     * Returns whether the leader has nothing to do except send the next heartbeat. This is the time to suspend an idle
-     * group's heartbeats, because the responses to the previous heartbeat should have arrived. A group with only one
-     * member need not wait until a heartbeat is due.
+     * Returns whether the leader has nothing to do except send a heartbeat that is now due. By now, the responses to
+     * the previous heartbeat should have arrived, so this is the moment to suspend an idle group's heartbeats. In a
+     * group with only one member, the result can be true even before a heartbeat is due.
      */
     boolean isOnlyHeartbeatDue() {
         return transferTarget == null && !s.workPending && (s.members.count() == 1 || dueInNanos() <= 0);
@@ -360,10 +360,10 @@ final class Leader {
     }
 
     void buildMessages() {
-        // Answer the followers' ReadIndex requests that need no further confirmation, because the follower and this
-        // leader already form a majority. A ReadIndex answer carries the wall-clock time, which decides whether a key
-        // has expired. That time must be read after the request has arrived. The answers are built here because
-        // s.wallMillis may still have been too old on arrival.
+        // Answer the followers' ReadIndex requests for which the follower and this leader already form a majority.
+        // These requests need no further confirmation. Each answer carries the wall-clock time, which decides whether a
+        // key has expired, so the clock must be read after the request has arrived. On arrival, s.wallMillis may still
+        // hold an earlier reading, so the answers are not built until now.
         s.reads.answerConfirmed(s.election.term(), s.commitIndex, s.wallMillis, s.out);
         // The set of voters has changed. The confirmations already received for the pending reads (ReadIndex) may now
         // be a majority.

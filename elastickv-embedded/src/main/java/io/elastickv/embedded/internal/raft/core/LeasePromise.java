@@ -41,8 +41,9 @@ final class LeasePromise {
     }
 
     /**
-     * Restores this member's promise not to vote after a restart. Promises are not stored on disk, so the member
-     * assumes the worst case: a promise that was given in {@code latestTerm} and lasts until {@code latestEndNanos}.
+     * Called after a restart to restore the promise not to vote that this member may have given to a leader. Promises
+     * are not stored on disk, so the member assumes the worst case: a promise that was given in {@code latestTerm} and
+     * lasts until {@code latestEndNanos}.
      */
     void forgotten(long latestTerm, long latestEndNanos) {
         if (rules.remembersPromises()) {

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A member that is still recovering lost log entries already acknowledges the entries that it receives.
  * Acknowledging is safe, because losing log entries never affects the member's stored term and vote.
  *
- * <p>A member recovers its lost entries by catching up with the current leader. If the member had acknowledged a lost
- * entry to this leader, the leader still has the entry. The leader may lack a lost entry from an earlier term. That
- * does no harm, because the entry will never be committed.
+ * <p>A member recovers its lost log entries by catching up with the current leader. The leader still has every entry
+ * that the member acknowledged to this leader. A lost entry from an earlier term may be missing from the leader's log.
+ * Such an entry will never be committed, so its loss does no harm.
  *
  * <p>If too many members lose the tails of their logs, too few voters remain to elect a leader. An operator can then
  * accept data loss on the affected members, which lets them vote without recovering first. Each vote reports the
@@ -38,9 +38,10 @@ import org.jspecify.annotations.Nullable;
  * loss. A follower therefore compares even its committed entries with the leader's log. Until the entries are known to
  * match, the follower neither acknowledges them nor serves reads from them (see {@link Follower}).
  *
- * <p>A follower may have compacted all the entries that the leader sends, which leaves the follower nothing to compare
- * them with. To get newer entries, the follower sends a {@link MemoryLost} request. The leader then forgets the
- * follower's position, and searches for a common entry again, starting from the end of the leader's log.
+ * <p>A follower compares the entries that the leader sends with its own log. If the follower has already compacted all
+ * those entries, no comparison is possible. The follower then asks for newer entries with a {@link MemoryLost} request.
+ * The leader forgets the follower's position, and searches again for an entry that both logs share. The search starts
+ * at the end of the leader's log.
  *
  * <p>Comparing a member's log with the leader's log stops the member's Raft core in two cases:
  *
@@ -68,8 +69,9 @@ final class LogLossRecovery {
      *
      * <ul>
      *   <li>The leader needs time to search backward from the end of its log for a matching entry.
-     *   <li>The leader may have been replaced without knowing it, and this member may already have a snapshot from the
-     *       new leader. The old leader steps down within one election timeout, which ends the mismatch.
+     *   <li>The leader may have been replaced without knowing it. This member may already have a snapshot from the new
+     *       leader, and so find no entry in common with the old leader. The old leader steps down within one election
+     *       timeout, which ends the mismatch.
      * </ul>
      */
     private static final int VERIFICATION_TIMEOUTS = 3;

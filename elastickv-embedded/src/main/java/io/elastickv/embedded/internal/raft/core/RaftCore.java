@@ -212,16 +212,16 @@ public final class RaftCore {
      * Limits the number of committed entries that a new learner has to replay after installing a snapshot. If the
      * newest checkpoint is too old for this limit, the learner asks for a new checkpoint.
      *
-     * <p>If the log has never been compacted, a new learner normally receives the whole log. If that log is several
-     * times as long as the limit, the learner gets a snapshot instead.
+     * <p>If the log has never been compacted, a new learner normally receives the whole log. However, if the log has
+     * several times as many entries as a learner may replay, the learner gets a snapshot instead.
      *
      * <p>Without a limit on replayed entries, adding a replica can take far longer than copying the shard's data. The
      * log of a busy shard may overwrite each key many times, and the new replica would replay every one of those
      * writes.
      *
-     * @param entries supplies the maximum number of entries that a new learner may replay. If no checkpoint can be
-     *     written at the moment, the supplier must return {@link #NO_REPLAY_LIMIT}. That value also ends the wait of
-     *     learners that have already asked for a new checkpoint.
+     * @param entries supplies the maximum number of log entries that a new learner may replay. While no checkpoint can
+     *     be written, the supplier must return {@link #NO_REPLAY_LIMIT}. Learners that have asked for a newer
+     *     checkpoint in order to stay within the limit then stop waiting for that checkpoint.
      */
     public void limitReplays(LongSupplier entries) {
         leader.limitReplays(entries);
@@ -268,9 +268,9 @@ public final class RaftCore {
      * election is safe because all members of the new group start in the same term, having already voted for the same
      * member. No other member can therefore be elected in that term (ADR 0017).
      *
-     * <p>This method must not be called after this member has restarted. The restart may have erased entries that the
-     * member proposed as the leader of the group's first term. By leading the same term again, the member could propose
-     * different entries with the same index and term.
+     * <p>This method must not be called after this member has restarted. Before the restart, the member may already
+     * have led the group's first term and proposed entries. The restart may have erased those entries. If the member
+     * led that term again, it could propose different entries with the same index and term.
      *
      * @return true if this member became the leader. The result is false if the group's first term was assigned to
      *     another member, or if that term has ended.
@@ -477,8 +477,8 @@ public final class RaftCore {
      * Reports that the log is durable up to the entry with the given index and term. The report is ignored if that
      * entry has since been replaced.
      *
-     * <p>The order of writes matters. If {@link Effects#persist()} returned a term and vote ahead of an entry, the
-     * caller may report the entry only after that term and vote are durable.
+     * <p>The caller must respect the order in which {@link Effects#persist()} returned the data to write. If a term and
+     * vote came before an entry, that term and vote must be durable before the caller reports the entry as durable.
      */
     public void durable(long index, long term) {
         s.checkUsable();

@@ -262,9 +262,9 @@ final class Replication {
         if (acknowledged) {
             peer.matchIndex = 0; // The follower has lost acknowledged entries. Lowering matchIndex is always safe.
         }
-        // The follower's rejection shows which entries cannot match the follower's log. Move the index of the next
-        // entry to send back past all those entries. Never move the index back to an entry that the follower has
-        // already acknowledged (Ongaro, 3.5).
+        // The follower's rejection shows which of the leader's entries cannot match the follower's log. Step back over
+        // all those entries at once, by lowering the index of the next entry to send. Keep that index above the last
+        // entry that the follower has acknowledged (Ongaro, 3.5).
         long candidate =
                 log.lastIndexNotAbove(Math.min(m.rejectHintIndex(), m.rejectedIndex() - 1), m.rejectHintTerm());
         peer.probeFrom(Math.max(candidate, peer.matchIndex) + 1);

@@ -24,14 +24,15 @@ final class CommitDelay {
     private static final long MIN_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
     /**
-     * The maximum number of consecutive log writes that start without waiting for more batches. The writer thread skips
-     * the wait for some time after a wait in which no batch arrived.
+     * The maximum number of consecutive log writes that skip the delay. The writer thread delays a write to collect
+     * more batches. If no batch arrives during a delay, the next writes skip the delay.
      */
     private static final int MAX_SKIPPED = 64;
 
     /**
-     * How many log writes start without a delay after a useless delay, in which no further batch arrived. Consecutive
-     * useless delays give 1, 2, 4 and so on. A useful delay resets the number to 0.
+     * The number of log writes that skip the wait for more batches, after a wait in which no batch arrived. With each
+     * such useless wait in a row, the number grows: 1, 2, 4 and so on. A wait in which a batch arrives resets the
+     * number to 0.
      */
     private int skipped;
 

@@ -112,9 +112,10 @@ public final class GroupLog {
     }
 
     /**
-     * Returns whether entries that this replica has acknowledged may be missing from the log. Once true, the result
-     * stays true, even across restarts, until a {@link LogBatch#addMemoryRecovered} record is written. For a group that
-     * the log has never stored, the result is false. Only entries can be missing, never the term or the vote.
+     * Returns whether the log may have lost entries that this replica has acknowledged. Only entries can be lost, never
+     * the term or the vote. Once true, the result stays true, even across restarts, until a
+     * {@link LogBatch#addMemoryRecovered} record is written. If the log has never stored anything for this Raft group,
+     * the result is false.
      */
     public synchronized boolean memoryLost() {
         return forgottenUpToTerm > 0;

@@ -43,9 +43,9 @@ final class GroupState {
     /**
      * The index of the first entry. Normally the value is {@code base + 1}, the index after the last compacted entry.
      *
-     * <p>During the replay at startup, {@code base} may not be known yet. If the oldest log files have been freed, the
-     * replay can find entries before it finds the record that sets {@code base}. The first index can then differ from
-     * {@code base + 1}.
+     * <p>While the log is replayed at startup, the first index can differ from {@code base + 1}. The reason is that
+     * {@code base}, the last compacted index, may not be known yet. If the oldest log files have been freed, the replay
+     * can find entries before the record that sets {@code base}.
      */
     long firstIndex;
 
@@ -161,8 +161,8 @@ final class GroupState {
             return "compaction up to entry " + index + " of term " + term + " matches none of the entries " + firstIndex
                     + " to " + lastIndex;
         } else if (hasEntries() && index < firstIndex - 1) {
-            // There is a gap between the compacted index and the first replayed entry. A later record must close the
-            // gap, either by supplying the missing entries or by compacting them.
+            // Entries are missing between the last compacted entry and the first entry read from disk. A later record
+            // in the log must either supply the missing entries or mark them as compacted too.
             setBase(index, term);
             return null;
         } else if (hasEntries()) {

@@ -211,10 +211,10 @@ final class LogRecovery {
             memoryLost = replay.isMemoryLost(bootId);
             boolean tail = checkTail(segment, memoryLost);
             checkComplete(first, segment, replay);
-            // A crash can leave half a write at the end of the segment, which recovery normally erases. In a reused
-            // file, recovery cannot tell the half write from the file's old contents. After a crash, therefore, do not
-            // append to a reused file, but start a new segment. A second crash could otherwise mix the records of two
-            // half writes at the same offset.
+            // A crash can leave an incomplete write at the end of the segment. Recovery normally erases that write. If
+            // the segment reuses an old file, however, recovery cannot tell the incomplete write from the file's old
+            // contents. Appending to that file is unsafe: a second crash could mix the records of two incomplete writes
+            // at the same offset. After a crash, therefore, start a new segment instead of appending to a reused file.
             boolean abandon = tail || (segment.header.recycled() && !replay.isClosed());
             if (!abandon && !segment.header.recycled()) {
                 cutOff(segment, file, at);

@@ -10,8 +10,9 @@ import java.util.List;
  * freed, those records are copied to the end of the log. The same write adds a record that names the oldest remaining
  * segment.
  *
- * <p>Freeing segment files is slow, so only the log's dedicated writer thread frees them. {@link #written} frees
- * nothing, and may be called by any thread that currently has the right to write to the log (the {@link WriterRole}).
+ * <p>Freeing segment files is slow, so only the log's dedicated writer thread frees them. The method {@link #written}
+ * frees no files, and is therefore not restricted to that thread. Any thread may call the method while holding the
+ * right to write to the log (the {@link WriterRole}).
  */
 final class SegmentRelease {
 

@@ -199,9 +199,9 @@ final class SegmentWriter {
         boolean left = false;
         try {
             if (mark) {
-                // End this segment with a "continued" record. If the next segment's file is lost, recovery finds this
-                // record and so detects the loss. If the next file exists, recovery never reads the record. That file's
-                // header says that this segment ends just before the record.
+                // End this segment with a "continued" record, which says that another segment follows. If the next
+                // segment's file is lost, recovery finds the record and so detects the loss. If the next file exists,
+                // its header says that this segment ends just before the record, so recovery never reads the record.
                 LogBatch continued = new LogBatch(LogBatch.UNAWAITED)
                         .add(new LogBatch.NodeRecord(LogFormat.RECORD_MARK, LogFormat.MARK_CONTINUED, 0, ""));
                 write(List.of(continued), 1, continued.recordsLength());

@@ -30,8 +30,9 @@ final class SyncPace {
      * The sync latency that an event loop tolerates when it is short of CPU time. Such an event loop may sync the log
      * itself if the last write and its sync took less than this limit.
      *
-     * <p>An operating system usually grants a CPU quota per 100 ms. An event loop that has used up its quota must wait
-     * for the next period anyway. Waiting up to 100 ms for the disk is therefore acceptable too.
+     * <p>An operating system usually grants a CPU quota for periods of 100 ms. An event loop that has used up its quota
+     * must wait for the next period anyway. A loop that is short of CPU time can therefore also afford to wait up to
+     * 100 ms for the disk.
      *
      * <p>The measured latency of a sync includes any wait for a CPU, so the disk may be faster than it appears.
      */
@@ -48,11 +49,12 @@ final class SyncPace {
     private static final int PARTS = 10;
 
     /**
-     * The maximum allowance for slow log writes. Each slow write uses up its duration from the allowance, and the
-     * allowance refills over time. While the allowance is used up, event loops leave the syncing to the writer thread.
+     * The maximum size of the time budget for slow log writes. The duration of each slow write is subtracted from the
+     * budget, and the budget refills over time. While the budget is exhausted, the log's writer thread syncs the log
+     * instead of the event loops.
      *
-     * <p>A disk that several nodes share stalls a few times per second, for tens of milliseconds each time. The value
-     * is chosen so that event loops keep writing the log themselves after a single stall.
+     * <p>A disk that several nodes share stalls a few times per second, for tens of milliseconds each time. This
+     * allowance for slow writes is large enough that event loops keep writing the log themselves after a single stall.
      */
     private static final long MAX_SAVED_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 

@@ -92,8 +92,8 @@ public final class CheckpointWrite {
 
     /**
      * Determines which parts of the captured state must be written to new files. If a part has not changed, the method
-     * reuses the previous checkpoint's file and releases the part immediately. Returns false if a checkpoint at the
-     * source's index already exists.
+     * reuses the previous checkpoint's file and releases the part immediately. Returns false if a checkpoint already
+     * exists for the log index of the captured state.
      */
     private boolean begin() throws IOException {
         inventory.ensureDirectory();

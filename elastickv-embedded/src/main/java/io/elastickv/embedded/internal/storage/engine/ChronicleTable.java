@@ -156,8 +156,8 @@ final class ChronicleTable {
     }
 
     /**
-     * Stops writing to the map of one part of the table, and queues that map to be emptied. Sets the capacity of the
-     * part's next map to {@code factor} times the part's entries.
+     * Starts to replace the Chronicle Map that stores one part of the table. The old map gets no more writes and is
+     * queued to be emptied. The new map's capacity will be {@code factor} times the number of entries in the part.
      */
     private void replace(Part part, ChronicleGeneration map, int factor) {
         part.current = null;
@@ -179,8 +179,9 @@ final class ChronicleTable {
     }
 
     /**
-     * Chooses the capacity of the next map for {@code part}, which is one section of this hash table. If that map would
-     * be too large, the method divides the section in two and sizes each half. {@code part.current} must be null.
+     * Chooses the capacity of the Chronicle Map that will next store {@code part}, one section of this hash table. If
+     * that map would be too large, the method divides the section in two and chooses a capacity for each half.
+     * {@code part.current} must be null.
      */
     private void resize(Part part, TableSize contents, int factor) {
         if (contents.bytes() * Math.min(factor, 2) > maxMapBytes && contents.entries() > 1) {

@@ -105,9 +105,9 @@ final class KeyPage {
     static boolean read(Page page, KeyInterval interval, int limit, List<byte[]> into) {
         KeyPage keys = new KeyPage(page, 0);
         keys.seek(interval.from());
-        // A record omits the prefix that its key shares with the previous key. For the first record to read, the
-        // previous key has not been decoded. interval.from() starts with the same prefix, so copy the prefix from
-        // there.
+        // A record omits the prefix that its key shares with the previous key. The loop starts without having decoded
+        // that previous key. For the first record, it therefore copies the prefix from interval.from(), which starts
+        // with the same bytes.
         byte[] previous = interval.from();
         byte[] to = interval.to();
         for (int at = keys.start; at < keys.length; at = keys.end) {
@@ -152,10 +152,12 @@ final class KeyPage {
         int matched = 0;
         for (index = 0; end < length; index++) {
             readRecord(end);
-            // The previous key was too small, and agreed with the search key in its first "matched" bytes. The current
-            // key agrees with the previous key in its first "shared" bytes. For example, search for "abd" after the key
-            // "abb", so matched is 2. The next key "abbx" has shared = 3, so it is too small as well. A next key "ac"
-            // has shared = 1, so it is past the search key. Only shared == matched requires comparing bytes.
+            // Keys are sorted, and the previous key was less than the search key. "matched" counts the leading bytes
+            // that the previous key has in common with the search key. "shared" counts those that it has in common with
+            // the current key. If shared > matched, the current key is too small as well. If shared < matched, it is
+            // past the search key. Only shared == matched requires comparing bytes. Example: when searching for "abd"
+            // after "abb", matched is 2. "abbx" (shared = 3) is too small, and "ac" (shared = 1) is past the search
+            // key.
             if (shared > matched) {
                 continue;
             }

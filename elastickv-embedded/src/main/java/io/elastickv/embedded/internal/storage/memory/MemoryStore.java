@@ -370,9 +370,9 @@ public final class MemoryStore implements ShardStore {
     /**
      * Returns the current slot table, or throws an exception if this store no longer owns the slot.
      *
-     * <p>Read the table before checking the ownership. In the opposite order, a split could take the slot away right
-     * after the check. A following {@link #clear} would install a smaller table, and this method would return a table
-     * without the slot.
+     * <p>This method must read the table before checking that the store owns the slot. In the opposite order, a shard
+     * split could take the slot away right after the check. A call of {@link #clear} could then install a smaller
+     * table, and this method would return a table without the slot.
      */
     private SlotTable tableWith(int slot) {
         SlotTable current = table;

@@ -247,9 +247,9 @@ final class Slot implements SlotReader, KeyTree.Pages {
     }
 
     /**
-     * Subtracts deleted keys from the key counters, and returns how many keys were subtracted. The method subtracts the
-     * key at position {@code rank} in {@code removed}. If that key belongs to a map, the method subtracts all deleted
-     * keys of the map at once.
+     * Updates the key counters for the deleted key at position {@code rank} in {@code removed}. If that key belongs to
+     * a map, all of the map's keys in {@code removed} are subtracted from the counters at once. Otherwise only that key
+     * is subtracted. Returns the number of subtracted keys.
      */
     private long subtractGroupAt(KeyTree removed, long rank) {
         byte[] key = removed.slice(rank, rank + 1).get(0);

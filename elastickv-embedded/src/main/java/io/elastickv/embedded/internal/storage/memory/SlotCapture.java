@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * change a key that the reader has not reached yet, the writer first saves the old version. Only the first change of
  * each key is saved. The slot's lock guards this object.
  *
- * <p>After a large range delete, the snapshot saves only the deleted keys and not their values. The values can still be
- * read from the bucket, because they are not freed until the snapshot's reader has finished with the slot.
+ * <p>When a large key range is deleted, the snapshot saves only the deleted keys and not their values. The values stay
+ * in the bucket (the hash table that stores them) until the snapshot's reader has finished with the slot. The reader
+ * can therefore still read the values there.
  */
 final class SlotCapture implements KeyTree.Pages {
 
@@ -35,8 +36,8 @@ final class SlotCapture implements KeyTree.Pages {
     private static final int KEYS_PER_READ = 256;
 
     /**
-     * The size limit for a small range delete. The keys of all small range deletes are copied into one shared tree, so
-     * that a lookup need not search a separate tree for each delete.
+     * The maximum number of keys for which the deletion of a key range counts as small. The keys of all small deletions
+     * are copied into one shared tree, so that a lookup need not search a separate tree for each deletion.
      */
     private static final int MAX_COPIED_KEYS = 2048;
 

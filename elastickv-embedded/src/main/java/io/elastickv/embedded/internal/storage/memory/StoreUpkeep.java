@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
 final class StoreUpkeep {
 
     /**
-     * How long background work pauses after a step that made another thread wait for a lock. The locks are not fair.
-     * Without the pause, the next step would take the lock again before the waiting event loop has woken up.
+     * The length of the pause that lets a waiting thread take a lock. Background work pauses after any step that made
+     * another thread, such as an event loop, wait for a lock. The locks are not fair, so without the pause the next
+     * step would retake the lock before that thread wakes up.
      */
     private static final long GIVE_WAY_NANOS = 500_000;
 

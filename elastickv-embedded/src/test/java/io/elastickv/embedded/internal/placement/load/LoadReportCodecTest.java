@@ -80,8 +80,8 @@ final class LoadReportCodecTest {
                 assertThat(with[i] & 3).isEqualTo(without[i] & 3);
             }
         }
-        // Only the flags bytes of the two replicas may differ. In the hex dump above, byte 18 is the 03 after shard
-        // ID 03. Byte 65 is the 02 after shard ID f0a204.
+        // Only two bytes may differ: the flags byte of each of the two replicas. In the hex dump above, these are byte
+        // 18 (value 03, following shard ID 03) and byte 65 (value 02, following shard ID f0a204).
         assertThat(changed).containsExactly(18, 65);
     }
 

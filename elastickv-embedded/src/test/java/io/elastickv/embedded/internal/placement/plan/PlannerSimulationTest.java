@@ -363,8 +363,9 @@ final class PlannerSimulationTest {
         assertThat(Arrays.stream(perMinute).average().orElseThrow())
                 .as(Arrays.toString(perMinute))
                 .isLessThan(50);
-        // Check that the planner stops reacting to the load, with merges switched off. Otherwise, the planner would
-        // merge shards that have become cold, and those unrelated merges would fail the check.
+        // Check that the planner eventually starts no more operations. Switch merges off for this check. With merges
+        // on, the planner would merge shards that have become cold, and those unrelated operations would fail the
+        // check.
         PlanSettings settings = cluster.settings;
         cluster.settings = settings.with(new PlanSettings.Merging(Long.MAX_VALUE, 20, 512 * MIB, 1));
         assertRestsAfter(cluster, 120);

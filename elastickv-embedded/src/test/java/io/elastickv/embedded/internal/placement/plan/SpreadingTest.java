@@ -123,9 +123,9 @@ final class SpreadingTest {
     }
 
     /**
-     * A new node must get leaderships at once, even if the whole cluster's load has just fallen. The planner normally
-     * does not move a shard whose load is dying down. That exception must not apply when the load of every shard has
-     * fallen.
+     * A new node must become the leader of a shard at once, even if the whole cluster's load has just fallen. Normally,
+     * the planner does not move a shard whose load is falling. If the load of every shard has fallen, the planner must
+     * move shards anyway.
      */
     @Test
     void aNodeThatJoinsAfterTheThroughputHasFallenLeadsAtOnce() {

@@ -65,8 +65,9 @@ class RaftMembershipTest {
     }
 
     /**
-     * A learner must become the leader if no voter can win an election. In this test, n1 believes that the learner n4
-     * has been promoted, and so needs the vote of n4. But n4 has the longer log and must refuse the vote.
+     * A learner must become the leader if no voter can win an election. In this test, the voter n1 believes that the
+     * learner n4 has been promoted to a voter. To win, n1 therefore needs n4's vote. But n4 has a longer log than n1
+     * and must refuse to vote for n1.
      */
     @Test
     void aLearnerWithTheLongestLogLeadsAsALastResortAndHandsOver() {

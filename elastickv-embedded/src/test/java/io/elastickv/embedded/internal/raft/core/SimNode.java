@@ -9,9 +9,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node of a {@link SimCluster}. The node hosts one {@link RaftCore}, and simulates its state machine and clients. The
- * disk writes one batch at a time, in order. A crash keeps a random prefix of the writes that were not yet reported as
- * durable. A wiped node continues as a different member.
+ * A node of a {@link SimCluster}. The node hosts one {@link RaftCore}, and simulates the state machine and the clients.
+ *
+ * <p>The simulated disk writes one batch at a time, in order. In a crash, the writes that were not yet reported as
+ * durable survive only up to a random point. If the node's disk is erased, the node continues as a different Raft
+ * member.
  */
 final class SimNode {
 
@@ -135,9 +137,9 @@ final class SimNode {
                 cluster.profile == SimCluster.Profile.POWER_CUTS && (!cluster.faulty || cluster.random.nextInt(4) != 0);
         long last = log.lastIndex();
         int tail = Math.min(log.entries().size(), cluster.random.nextInt(5));
-        // Raft normally does not need a stored commit index, so some restarts forget it. The exception is runs in which
-        // all nodes lose power. There, a leader can replace committed entries, and a replica needs its old commit index
-        // to detect the replacement.
+        // Raft normally does not need a stored commit index, so some simulated restarts forget the index. However, runs
+        // in which all nodes lose power always keep the index. In those runs, a leader can replace committed entries,
+        // and a replica needs its old commit index to detect the replacement.
         boolean remembersCommit = cluster.profile == SimCluster.Profile.POWER_CUTS || cluster.random.nextBoolean();
         core = new RaftCore(
                 config,

@@ -325,8 +325,8 @@ class LogCompactionTest {
      * Checks that stale records cannot make a partly written (torn) log frame look complete. Stale records come from an
      * earlier use of the file or from an earlier torn frame.
      *
-     * <p>The test sets up the worst case by giving all frames the same layout. Wherever a torn frame lacks a record, a
-     * stale record then starts at exactly that position.
+     * <p>In this test, all log frames have the same layout, which is the worst case. If a partly written frame lacks a
+     * record, a stale record from an earlier write starts exactly where the missing record belongs.
      *
      * <p>On every start, the log writes one extra frame. That frame does not disturb the alignment, because it is
      * exactly as long as one record.

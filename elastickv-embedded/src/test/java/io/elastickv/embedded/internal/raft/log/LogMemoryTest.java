@@ -257,8 +257,8 @@ class LogMemoryTest {
         assertThat(log.group(3).memoryLost())
                 .as("the loss flag of a group that never stored anything")
                 .isFalse();
-        // The log must still report the loss after a kill, after a clean close, and after a switch to fsync. The same
-        // holds after the segment that recorded the loss has been freed.
+        // The log must keep reporting that the power cut may have lost entries. Check this after a kill, a clean close
+        // and a switch to fsync. Check it also after the segment that recorded the loss has been freed.
         files = files.afterKill();
         log = NodeLog.open(options(files, "b"));
         assertThat(log.group(1).memoryLost()).isTrue();

@@ -31,12 +31,12 @@ import java.util.stream.Stream;
  *       then group the records itself, and each sync covers the records that are waiting.
  * </ul>
  *
- * <p>The benchmark also discards old entries, so that log segments are freed and reused as in a real node. The log and
- * the plain loop take turns of a quarter of a second, so that other load on the machine affects both equally. The
- * reported ratio of their speeds is the median over these turns.
+ * <p>The benchmark also discards old entries, so that log segments are freed and reused as in a real node. The log is
+ * compared with a plain loop that appends and syncs records. The two take turns of a quarter of a second, so that other
+ * load on the machine affects both equally. The reported ratio of their speeds is the median over these turns.
  *
- * <p>This is a program, not a test, and runs for about a minute. The arguments are the working directory and the number
- * of turns for each size (20 by default).
+ * <p>This is a program, not a test, and runs for about a minute. The first argument is the working directory. The
+ * second is the number of measurements (20 by default) for each number of records in flight.
  */
 final class NodeLogBenchmark {
 

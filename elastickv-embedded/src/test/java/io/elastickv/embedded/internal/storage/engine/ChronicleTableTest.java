@@ -84,8 +84,9 @@ class ChronicleTableTest {
 
     @Test
     void overwritesOfEqualLengthMixWithOtherWrites() {
-        // Most writes keep the value's length, so they overwrite the value in place. Every other kind of write is
-        // therefore tested directly after such an overwrite, also during a resize.
+        // Most writes in this loop keep the value's length, so they overwrite the value in place. The remaining writes
+        // are mixed in at random. Every other kind of write is thus tested right after an in-place overwrite, even
+        // while the table is being resized.
         for (int i = 0; i < 60_000; i++) {
             int key = random.nextInt(1 + i / 10);
             write(key, random.nextInt(10) == 0 ? random.nextInt(3) * 50 : key % 3 * 50);
