@@ -62,9 +62,8 @@ public final class MemoryGuard {
     /**
      * The amount of data that was stored when the process came near its memory limit.
      *
-     * <p>A node that ran out of memory has room again once it stores clearly less data than {@code ceilingBytes}. The
-     * check uses the amount of data instead of the process size, because the process may not shrink when data is
-     * deleted.
+     * <p>A full node has room again once it stores clearly less data than {@code ceilingBytes}. The check uses the
+     * amount of data instead of the process size, because the process may not shrink when data is deleted.
      */
     private long ceilingBytes = Long.MAX_VALUE;
 

@@ -171,7 +171,7 @@ final class Locks {
 
     /**
      * Frees the permits that former holders of the lock {@code name} still occupy, and grants them to waiters. A permit
-     * stays occupied as long as a prepared (not yet committed) transaction relies on the former holder's fencing token.
+     * stays occupied as long as a prepared (not yet finished) transaction relies on the former holder's fencing token.
      */
     void settle(byte[] name) {
         LockQueue queue = queues.get(Name.of(name));

@@ -76,8 +76,8 @@ final class SessionRecord implements Writable {
      *
      * <p>A replica normally counts a lease's duration from the moment at which the replica sees the lease's renewal.
      * After a restart, the replica sees old renewals again, so each lease would get its full duration once more. For a
-     * renewal that is seen late, the replica therefore also checks the renewal's timestamp. If the lease has run out by
-     * that timestamp, the replica ends the lease.
+     * renewal that is seen late, the replica therefore also checks the renewal's timestamp. If the timestamp shows that
+     * the lease has run out, the replica ends the lease.
      *
      * <p>A replica can end a lease because the timestamp of the last renewal is too old. However, just after the clocks
      * have jumped ahead, even a fresh timestamp looks old. The replica therefore first waits until

@@ -6,8 +6,8 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Records what the failed attempts to run a transaction, or a queue of function calls, have revealed. This history
- * decides whether the next attempt takes locks, and which keys that attempt locks and fetches in advance. Immutable.
+ * Records what the failed attempts to run a transaction, or a queue of calls, have revealed. This history decides
+ * whether the next attempt takes locks, and which keys that attempt locks and fetches in advance. Immutable.
  *
  * @param id identifies the series of attempts
  * @param beganMillis the start of the first attempt

@@ -33,8 +33,8 @@ final class MergeTarget {
 
     /**
      * In a merge, the source shard's leader sends the data in parts. After an election, a new leader may want to
-     * restart this copy. Once this many parts have arrived, the new leader must wait for the former leader's copy. With
-     * fewer parts, restarting is cheaper than waiting.
+     * restart this copy. Once this many parts have arrived, the new leader must wait as long as the former leader keeps
+     * sending parts. With fewer parts, restarting is cheaper than waiting.
      */
     private static final int PROTECTED_PARTS = 8;
 
