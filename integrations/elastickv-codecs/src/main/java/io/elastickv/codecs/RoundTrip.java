@@ -212,9 +212,9 @@ final class RoundTrip {
      *   <li>The field is a list, and the getter returns the same elements in another order.
      * </ul>
      *
-     * <p>If the class overrides {@code equals}, that method might find the decoded copy different from the original. In
-     * that case, the copy is compared with the original's field value, not with the getter's result. The caller then
-     * reports the difference as lost data.
+     * <p>The rule is stricter for a class that overrides {@code equals}. A reordered list is never accepted. A default
+     * value is accepted only if {@code equals} finds the copy equal to the original. If the getter's result is not
+     * accepted, this method returns the field's value, and the caller reports the difference as lost data.
      */
     private @Nullable Object visibleValue(State state, Object original, Object copy, @Nullable Object copied)
             throws ReflectiveOperationException {

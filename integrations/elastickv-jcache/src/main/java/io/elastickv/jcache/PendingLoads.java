@@ -82,8 +82,8 @@ final class PendingLoads {
      * The deletion cancels all other loads of that key that are still running.
      *
      * <p>If {@code replaces} is true, the new load is meant to overwrite the cached entry. The new load then becomes
-     * the owner of the key's marker, which the owner deletes on finishing. Otherwise an earlier load could finish
-     * first, cache its older data, and cancel the new load by deleting the marker.
+     * the owner of the key's marker, which the owner deletes on finishing. If an earlier load remained the owner, that
+     * load could finish first, cache its older data, and cancel the new load by deleting the marker.
      */
     Load begin(Bytes key, boolean replaces) {
         Bytes marker = markerOf(key);

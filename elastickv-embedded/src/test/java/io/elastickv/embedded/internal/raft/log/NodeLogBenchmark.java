@@ -36,7 +36,7 @@ import java.util.stream.Stream;
  * load on the machine affects both equally. The reported ratio of their speeds is the median over these turns.
  *
  * <p>This is a program, not a test, and runs for about a minute. The first argument is the working directory. The
- * second is the number of measurements (20 by default) for each number of records in flight.
+ * second is the number of turns (20 by default) for each number of records in flight.
  */
 final class NodeLogBenchmark {
 
