@@ -178,8 +178,8 @@ final class LifecycleIT {
             one.admin().setReplicationFactor(1, Duration.ofSeconds(60));
             one.admin().drainNode("second", Duration.ofSeconds(60));
         }
-        // The node is the only member of its cluster again. A start with join() must be refused, because the node would
-        // keep running alone instead of joining the other cluster.
+        // The node is now the only member of its cluster. Starting it with join() must be refused. If the start were
+        // allowed, the node would reopen its own cluster and never join the cluster at the given address.
         assertThatThrownBy(() -> first.join("127.0.0.1:" + ports.get(2)).start())
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("has the data of a cluster whose only member is this node");

@@ -135,9 +135,8 @@ class RollingRestartIT {
             for (int i : List.of(1, 2)) {
                 String node = LocalCluster.nameOf(i);
                 Readiness first = cluster.node(i).cluster().readiness(node, PROBING);
-                // The node should be ready. The test tolerates only one reason why it is not: "too few complete
-                // replicas". A leader on a busy machine may report this if it does not hear from the node during the
-                // readiness check.
+                // The node should be ready. On a busy machine, however, a leader may not hear from the node during the
+                // readiness check, and then reports too few complete replicas. The test tolerates only that report.
                 assertThat(first.missing()).allMatch(reason -> reason.contains(" replicas are complete; "));
                 if (!first.isReady()) {
                     awaitReadiness(

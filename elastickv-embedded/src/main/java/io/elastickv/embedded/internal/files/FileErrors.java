@@ -26,9 +26,9 @@ public final class FileErrors {
                     && (mentions(cause, "too many open files") || mentions(cause, "no file descriptors available"))) {
                 return true;
             }
-            // The check above looks for English phrases, but the operating system's error text may be in another
-            // language. For a FileSystemException (not a subclass), therefore, test whether the process can still open
-            // a file descriptor.
+            // The operating system may report a shortage of file descriptors in another language than English, which
+            // the check above would miss. So if the error is a plain FileSystemException, find out directly by trying
+            // to open a file descriptor.
             if (cause.getClass() == FileSystemException.class && !canOpenDescriptors()) {
                 return true;
             }

@@ -191,8 +191,8 @@ final class SessionStore {
      * Records that another shard has closed a client session, for example a shard that is being merged into this shard.
      * Raises {@link #lastClosedMillis} to at least {@code lastUseMillis}.
      *
-     * <p>{@code lastClosedMillis} is the latest time at which any closed session was used. The shard needs that time to
-     * tell a delayed command of a closed session from the first command of a new session.
+     * <p>That field records when the most recently used of all closed sessions was last used. The shard needs this time
+     * to tell a delayed command of a closed session from the first command of a new session.
      */
     void closedElsewhere(long lastUseMillis) {
         lastClosedMillis = Math.max(lastClosedMillis, lastUseMillis);

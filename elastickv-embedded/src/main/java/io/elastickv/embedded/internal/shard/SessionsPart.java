@@ -295,7 +295,7 @@ final class SessionsPart implements CheckpointSource.Part {
                 CommandResult result =
                         decode(in, ResultCodec::decode, in.getBytes(in.getLength(Integer.MAX_VALUE - 8)));
                 if (SessionTable.carriesValues(result) != payloadOrder > 0) {
-                    throw in.damaged("a result's order number does not match whether the result carries values");
+                    throw in.damaged("a stored result of a client session has fields that contradict each other");
                 }
                 results.put(floor + offset, result, payloadOrder);
             }

@@ -83,7 +83,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The production components with which a simulated node creates, splits, merges, moves and removes replicas. The
+ * Holds the production components that a simulated node uses to create, split, merge, move and remove replicas. The
  * simulation's {@link Host} replaces the network, the threads and the routing of operations. Only one thread at a time
  * may use an instance.
  */

@@ -106,8 +106,8 @@ final class OwnershipChanges {
         if (now.slots().isEmpty()
                 || request.firstSlot() <= now.slots().first()
                 || request.firstSlot() > now.slots().last()) {
-            answer.accept(Answer.refused("slot " + request.firstSlot()
-                    + " cannot start a new shard: it must be one of the slots " + now.slots() + ", but not the first"));
+            answer.accept(Answer.refused("the shard cannot be split at slot " + request.firstSlot()
+                    + "; choose one of the shard's slots " + now.slots() + ", but not the first"));
             return;
         }
         if (inEffect.version() != committed.version() || !committed.learners().isEmpty()) {

@@ -234,8 +234,8 @@ public final class PlacementDriver {
     private static Plan planForSelf(Views views, long now) {
         Plan plan = Planner.plan(views.self(), Loads.NONE, now);
         List<Plan.Step> steps = new ArrayList<>(plan.operations());
-        // The planner saw only the Raft group that stores the cluster's metadata (the catalog), and no shards. A node
-        // that is being drained may therefore look empty although it still holds replicas of shards. So drop every step
+        // This plan covers only the Raft group for the cluster's metadata, so the planner was not shown the shards. A
+        // draining node may look empty to the planner although it still holds replicas of shards. So drop every step
         // that would remove a node from the cluster.
         steps.removeIf(step -> step.operation() instanceof Operation.ReleaseNode);
         return new Plan(steps, plan.notDone(), plan.summary());
