@@ -9,6 +9,7 @@ import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.jgroupsraft.JGroupsTestEngine;
+import io.elastickv.jgroupsraft.internal.node.JGroupsRaftNode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -60,17 +61,20 @@ class ReplicaClusterTest {
     }
 
     /**
-     * Waits until the nodes have removed from their logs all entries that existed when this method was called. The
-     * removal happens after the nodes have written enough checkpoints.
+     * Waits until the nodes have removed from their logs all entries that they had applied when this method was called.
+     * Counting checkpoints would not be enough, because a node keeps entries that another node may still need.
      */
     private static void awaitCompaction(List<ElastickvNode> nodes) {
-        List<Long> before =
-                nodes.stream().map(node -> node.metrics().checkpointsWritten()).toList();
-        for (int i = 0; i < nodes.size(); i++) {
-            ElastickvNode node = nodes.get(i);
-            long target = before.get(i) + 4;
-            await().until(() -> node.metrics().checkpointsWritten() >= target);
-        }
+        List<JGroupsReplica> replicas = nodes.stream()
+                .map(node -> ((JGroupsRaftNode) node).shard().replica())
+                .toList();
+        long applied = replicas.stream()
+                .mapToLong(replica -> replica.status().appliedIndex())
+                .max()
+                .orElseThrow();
+        // The margin covers entries that a cut-off node has received but that these nodes have not applied yet.
+        await().until(() ->
+                replicas.stream().allMatch(replica -> replica.status().firstIndex() > applied + 100));
     }
 
     /** Returns the node's own copy of all keys, with their versions, which derive from the command index. */
@@ -166,6 +170,13 @@ class ReplicaClusterTest {
             onLeader.awaitMore(50);
             cluster.isolate(leader);
             onFollower.awaitMore(50);
+            // After the partition, JGroups retransmits the entries that the new leader has sent to the deposed leader.
+            // Write more than a leader sends without an acknowledgement, so that retransmission is not enough.
+            Bytes filler = Bytes.utf8("filler");
+            for (int i = 0; i < 80; i++) {
+                cluster.store(follower).put(filler, Bytes.copyOf(new byte[64 << 10]));
+            }
+            cluster.store(follower).delete(filler);
             awaitCompaction(List.of(cluster.node(follower), cluster.node((leader + 2) % 3)));
 
             cluster.heal();
