@@ -21,6 +21,7 @@ record JoinRun(ElasticSetup setup, Duration settling, int mostSeconds, Duration 
 
     private static final double GOAL = 1.2;
     private static final int STEP_SECONDS = 5;
+    private static final Duration FIRST_PHASE = Duration.ofSeconds(15);
 
     /** Runs the benchmark and returns the number of failed operations. */
     long run(Path directory) throws InterruptedException {
@@ -50,7 +51,7 @@ record JoinRun(ElasticSetup setup, Duration settling, int mostSeconds, Duration 
                     "The fourth node was ready %.1f s after its process started. Its JVM started without a quota and"
                             + " now has the same quota as the others. Times count from the start of the process.%n",
                     watch.seconds());
-            watch.measure("after the node was ready", duration);
+            measureAfterJoin(watch, cluster, loop);
             setup.quota().printSaturation(cluster.pids());
             Timeline timeline = recorder.finish("A fourth node joins three nodes under a uniform load");
             setup.plot().accept(timeline);
@@ -62,6 +63,19 @@ record JoinRun(ElasticSetup setup, Duration settling, int mostSeconds, Duration 
             watch.printReasonsForInaction();
             summary.printEach();
             return failed;
+        }
+    }
+
+    /** Measures the first seconds separately, because the replicas move during that time. */
+    private void measureAfterJoin(ElasticWatch watch, ElasticProcesses cluster, Load load) throws InterruptedException {
+        Duration first = duration.compareTo(FIRST_PHASE) < 0 ? duration : FIRST_PHASE;
+        NodeCpu cpu = new NodeCpu(cluster, load);
+        watch.measure("just after the node was ready", first);
+        cpu.print("just after");
+        if (duration.compareTo(first) > 0) {
+            cpu = new NodeCpu(cluster, load);
+            watch.measure("later", duration.minus(first));
+            cpu.print("later");
         }
     }
 
