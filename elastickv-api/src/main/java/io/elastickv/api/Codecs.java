@@ -29,9 +29,9 @@ public final class Codecs {
         <T> Codec<T> codec(Class<T> type);
 
         /**
-         * Creates the JSON codec that {@link #jsonKey} returns. The codec from {@link #codec} must still find keys that
-         * were stored before {@code jsonKey} existed. The key codec has no such requirement, so it may produce
-         * different bytes.
+         * Creates the JSON codec on which {@link #jsonKey} is based. This codec may encode a key differently than the
+         * codec from {@link #codec}. Only the codec from {@code codec} must reproduce the bytes of keys that were
+         * stored before {@code jsonKey} existed.
          *
          * @param <T> the type of the keys
          * @param type the class of the keys

@@ -22,9 +22,9 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface Election extends AutoCloseable {
     /**
-     * Is notified when this node gains or loses the leadership. Calls of {@code elected} and {@code deposed} alternate.
-     * The calls run on the node's threads, one at a time. If a call throws an exception, the node gives up the
-     * leadership.
+     * Receives a call when this node gains or loses the leadership. Calls of {@code elected} and {@code deposed}
+     * alternate. The calls run on the node's threads, one at a time. If a call throws an exception, the node gives up
+     * the leadership.
      */
     @FunctionalInterface
     interface Listener {

@@ -163,9 +163,10 @@ final class MapsIT extends ServicesFixture {
             map.put("k" + i, i);
             await().atMost(PATIENCE).until(() -> map.size() <= 4);
             if (i == 9) {
-                // The map evicts its oldest entries first, so k9 must count as older than k10. If k9 is written while
-                // the node counts the map's entries, both keys can get the same age. Force an extra eviction between
-                // the two writes, so that the ages differ.
+                // Eviction must see k9 as older than k10. The node estimates ages from shard versions that it records
+                // just before it counts the map's entries. If k9 is written during a count, no versions may be recorded
+                // between k9 and k10, and both keys get the same age. Force an extra eviction between the two writes,
+                // so that the ages differ.
                 map.put("separator", -1L);
                 await().atMost(PATIENCE).until(() -> map.size() <= 4);
                 map.remove("separator");

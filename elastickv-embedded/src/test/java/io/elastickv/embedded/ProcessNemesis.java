@@ -87,8 +87,8 @@ final class ProcessNemesis {
     private void intrude(int member) {
         if (cluster.isRunning(member) && !cluster.isPaused(member)) {
             log.add("intrude on " + member);
-            // A member that is still starting may not have locked its directory yet. The second node could then take
-            // the lock, and the member's own start would be refused.
+            // Wait until the member has started and locked its directory. Otherwise the intruding node could take the
+            // lock first, and the member's own start would be refused.
             cluster.awaitServing();
             cluster.member(member).startAgain();
             ProcessMember second = cluster.launch(member);

@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * RheaKV configured with the same guarantees as Elastickv: a synced log and ReadIndex reads. The other settings are the
- * fastest for a machine with few processors: one region, in-memory state and shared timers.
+ * Runs RheaKV with the same guarantees as Elastickv: a synced log and ReadIndex reads. The other settings are those
+ * that are fastest on a machine with few processors: one region, in-memory state and shared timers.
  */
 final class RheaKvContender implements Contender {
 

@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Divides the text files in a node's directory into regions. The first line of such a file names the format, and the
- * other lines have the form {@code name=value}.
+ * Divides the text files in a node's directory into {@linkplain FileRegion regions}, which are byte ranges with a
+ * single meaning. The first line of such a file names the format, and the other lines have the form {@code name=value}.
  */
 final class TextRegions {
 

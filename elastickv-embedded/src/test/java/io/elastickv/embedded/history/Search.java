@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>If an operation changes nothing and its result matches the current value, the search applies the operation at
  *       once. An example is a read that returned the current value.
- *   <li>An operation with an unknown outcome may take effect at any later time, or never. The search can thus safely
- *       postpone such an operation, and applies it only when an in-flight operation depends on it. Suppose that two
- *       configurations (possible states of the register) are equal, except that the second has applied additional
- *       operations with unknown outcomes. The search then drops the second configuration.
+ *   <li>An operation with an unknown outcome may take effect at any later time, or never. The search therefore
+ *       postpones such an operation until an in-flight operation depends on it. If two configurations differ only in
+ *       that the second has applied more such operations, the search drops the second. Nothing is lost, because the
+ *       first configuration can still apply those operations later.
  * </ul>
  */
 final class Search {

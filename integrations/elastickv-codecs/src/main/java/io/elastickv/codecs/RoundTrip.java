@@ -212,9 +212,9 @@ final class RoundTrip {
      *   <li>The field is a list, and the getter returns the same elements in another order.
      * </ul>
      *
-     * <p>The rule is stricter for a class that overrides {@code equals}. A reordered list is never accepted. A default
-     * value is accepted only if {@code equals} finds the copy equal to the original. If the getter's result is not
-     * accepted, this method returns the field's value, and the caller reports the difference as lost data.
+     * <p>If the object's class overrides {@code equals}, a reordered list is never accepted, and a getter's default
+     * value is accepted only if the copy equals the original. Whenever this method does not accept the getter's result,
+     * it returns the original field's value, and the caller reports the copy's different value as lost data.
      */
     private @Nullable Object visibleValue(State state, Object original, Object copy, @Nullable Object copied)
             throws ReflectiveOperationException {

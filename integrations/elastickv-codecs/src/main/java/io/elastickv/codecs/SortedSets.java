@@ -115,8 +115,8 @@ final class SortedSets extends BeanSerializerModifier {
         @Override
         public void serializeWithType(Set<?> set, JsonGenerator out, SerializerProvider provider, TypeSerializer types)
                 throws IOException {
-            // Write the set unsorted. This method includes the collection's class name in the JSON, so passing a sorted
-            // list in place of the set would write the wrong class name.
+            // Write the set unsorted, because serializeWithType puts the collection's class name into the JSON. Passing
+            // a sorted list in place of the set would write the list's class name.
             usual.serializeWithType(set, out, provider, types);
         }
     }

@@ -78,12 +78,12 @@ final class PendingLoads {
      * Registers that a key is being loaded, by writing a marker (a separate key in the store). If another load of the
      * key has already written the marker, the two loads share it.
      *
-     * <p>The load that creates a key's marker owns the marker. When the owner finishes, the owner deletes the marker.
-     * The deletion cancels all other loads of that key that are still running.
+     * <p>The load that creates the marker is its owner, and deletes the marker on finishing. A load may store its value
+     * only while the marker exists, so the deletion cancels all other running loads of the key.
      *
-     * <p>If {@code replaces} is true, the new load is meant to overwrite the cached entry. The new load then becomes
-     * the owner of the key's marker, which the owner deletes on finishing. If an earlier load remained the owner, that
-     * load could finish first, cache its older data, and cancel the new load by deleting the marker.
+     * <p>If {@code replaces} is true, the new load is meant to overwrite the cached entry, and takes over the ownership
+     * of an existing marker. Otherwise the earlier load that owns the marker could finish first, cache its older data,
+     * and cancel the new load by deleting the marker.
      */
     Load begin(Bytes key, boolean replaces) {
         Bytes marker = markerOf(key);

@@ -51,9 +51,10 @@ final class ServiceLinkFilter extends AbstractBindHandler {
         if (!PREFIX.isAncestorOf(name)) {
             return super.onFailure(name, target, context, error);
         }
-        // Bind the property again, this time ignoring the environment variables that Kubernetes has defined for
-        // Services. Placeholders are treated differently, because the application may use such a variable on purpose,
-        // as in ${ELASTICKV_SERVICE_HOST}. From placeholders, hide only the *_PORT variables that contain a URL.
+        // Bind the property again, this time without the environment variables that Kubernetes has defined for
+        // Services. Placeholders can still see most of these variables, because the application may use one on purpose,
+        // as in ${ELASTICKV_SERVICE_HOST}. Only the *_PORT variables that contain a URL are hidden from placeholders
+        // too.
         Binder withoutLinks = new Binder(
                 ConfigurationPropertySources.from(sourcesWithout(ServiceLinkFilter::isLink)),
                 new PropertySourcesPlaceholdersResolver(sourcesWithout(ServiceLinkFilter::isPortUrl)));

@@ -24,8 +24,9 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>A <i>prepare</i> request checks that the replica is the leader and can reach a majority. The response has the
  *       same layout as the response to <i>freeze</i>. The argument is normally the export's start time in milliseconds
- *       since 1970. The shard serves the earliest start time first, so {@link Long#MAX_VALUE} means "serve last". The
- *       special argument {@link #AWAIT_TURN} makes the request wait in the queue of exports.
+ *       since 1970. If several exports compete for the shard, the export with the earliest start time goes first, so an
+ *       export with {@link Long#MAX_VALUE} goes last. If the argument is {@link #AWAIT_TURN}, the request instead waits
+ *       in the {@link CutQueue}, which lets only one export at a time pause the cluster's writes.
  *   <li>A <i>freeze</i> request pauses the shard's writes and captures its state. The argument is the freeze timeout in
  *       milliseconds. The response is {@code term i64 | index i64 | log time i64 | range count u16}, followed by
  *       {@code first u16 | last u16} for each slot range.

@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>The pause has timed out, so the leader has already resumed writes.
- *   <li>The shard has elected a new leader, and the old leader has not noticed. To detect this case, the leader that
+ *   <li>The shard may have elected a new leader without the old leader noticing. To rule this out, the leader that
  *       paused the writes confirms its leadership with a ReadIndex round, as for a linearizable read. The round starts
  *       after all shards have paused their writes.
  * </ul>
@@ -115,8 +115,8 @@ final class CutTaker {
     private long leaderWaitNanos;
 
     /**
-     * The time at which this export has used up three quarters of its timeout. Shards normally serve the oldest export
-     * first, but from this time on, they serve this export last.
+     * The time at which this export loses its priority, which is after three quarters of its timeout. Shards normally
+     * serve the oldest export first, but from this time on, they serve this export last.
      *
      * <p>If shards always served the oldest export first, overload could make all exports time out. Each export would
      * wait until it was the oldest, which under overload is just before its timeout. The export would then have too

@@ -29,8 +29,9 @@ public final class CallbackBatcher implements Runnable {
     private static final int MAX_RELIEVING_THREADS = 64;
 
     /**
-     * The batch of callbacks that the current thread is running. Set only by a batcher that hands the rest of a batch
-     * to another thread when a callback is about to block.
+     * Holds the batch of callbacks that the current thread is running, so that {@link #beforeBlocking} can hand the
+     * rest of the batch to another thread. Only the batchers created by {@link #forBlockingCallbacks} set this
+     * variable.
      */
     private static final ThreadLocal<@Nullable Batch> CURRENT = new ThreadLocal<>();
 

@@ -137,9 +137,9 @@ final class LeaderPreference {
             }
         }
         if (handBackAtNanos != NEVER && !preferredWasAway && preferredLeads()) {
-            // The timer for handing the leadership back also starts when this replica is created. Cancel the timer,
-            // because the preferred leader already leads. If that leader later steps down, it does so at the placement
-            // driver's request, which a hand-back would undo.
+            // The preferred leader already leads and has not been away, so cancel the timer for handing the leadership
+            // back. The timer is running only because it starts when this replica is created. If the preferred leader
+            // later steps down, the placement driver has asked for that transfer, and the timer must not undo it.
             handBackAtNanos = NEVER;
         }
         if (handBackAtNanos != NEVER && nowNanos - handBackAtNanos >= 0) {

@@ -224,8 +224,9 @@ final class ClientSession {
     }
 
     /**
-     * Releases the sequence number of a command that has definitely not been applied, so that a command that is
-     * rejected repeatedly does not delay other commands. Every attempt with that number must have been answered.
+     * Releases the sequence number of a command that has definitely not been applied. A session can have only a limited
+     * span of numbers in flight, so a repeatedly rejected command that kept its number would delay newer commands. Call
+     * this method only after every attempt with that number has been answered.
      */
     void giveBack(ShardOperation.Write write) {
         if (write.home == this) {

@@ -15,10 +15,10 @@ import java.util.concurrent.TimeUnit;
  * another transaction. The following rules prevent deadlocks, also across shards (ADR 0042):
  *
  * <ul>
- *   <li>If a transaction may hold locks, its prepare and commit requests never wait for an older transaction. These
- *       requests may wait only for a younger transaction: for its prepare, its commit or its prepared writes. Because
- *       the older transaction is always the one that waits, these waits cannot form a cycle. Any other request can thus
- *       safely wait for a prepare or commit.
+ *   <li>A prepare or commit request never waits for an older transaction, because the request's own transaction may
+ *       hold locks. The request may wait only for the prepare, the commit or the prepared writes of a younger
+ *       transaction. Since these waits always go from older to younger, they cannot form a cycle. All other kinds of
+ *       requests can therefore safely wait for a prepare or commit.
  *   <li>A transaction normally locks its keys shard by shard, from the lowest slot to the highest. If a transaction
  *       requests a lock out of this order, the request never waits for another transaction's key lock.
  *   <li>A plain write holds no locks, only a place in the queue. A plain write may therefore wait for any other

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * reaches a limit. A single command that stays unanswered for a long time can therefore make the session full and block
  * all new commands.
  *
- * <p>One long-unanswered command can fill a session's range of sequence numbers. If a session is full with only a few
- * unanswered commands, new commands use a new session. The old session ends when its last command finishes.
+ * <p>To keep new commands from being blocked, a full session is replaced by a new session if only a few of its commands
+ * are unanswered. The old session ends when its last command finishes.
  */
 final class SessionWindow {
 

@@ -145,9 +145,9 @@ abstract class ShardOperation {
     /** A query. */
     static final class Read extends ShardOperation {
         /**
-         * The query to send. If a range query finds a newly expired key, the client advances the time in the shard's
-         * log and retries. For the retry, this field is replaced by a copy of the query that checks expiry at that
-         * fixed time.
+         * The query to send. A range query may find a key that has expired by the leader's clock, but not by the latest
+         * timestamp in the shard's log. The client then writes a later timestamp to the log and retries. For the retry,
+         * this field is replaced by a copy of the query that checks expiry as of that timestamp.
          */
         Query query;
         /** The maximum age of the answer: 0 for a linearizable read, and {@link Long#MAX_VALUE} for any age. */

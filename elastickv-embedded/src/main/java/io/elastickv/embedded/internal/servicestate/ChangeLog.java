@@ -134,8 +134,8 @@ final class ChangeLog {
     }
 
     /**
-     * Drops the oldest change, and returns the position of the last dropped change. The log must not be empty, and
-     * {@link #endDropping} must be called before the command ends.
+     * Drops the oldest change or the oldest block of changes, and returns the position of the last dropped change. The
+     * log must not be empty, and {@link #endDropping} must be called before the command ends.
      *
      * @param excessBytes the total number of bytes that the caller still has to drop from this log. If the oldest block
      *     of changes has at most this many bytes, the method drops the whole block at once, without reading it.

@@ -33,8 +33,9 @@ final class EphemeralEntries {
     private final LockSessions sessions;
 
     /**
-     * The ended tickets whose values still have to be deleted, because a transaction has locked the value's key. A
-     * ticket ties an ephemeral value to a lock session. This map is indexed by each ticket's own storage key.
+     * The ephemeral entries whose deletion was postponed because a transaction had locked the key. Each entry is
+     * represented by its ended ticket, the record that tied the entry to a lock session. The map's keys are the storage
+     * keys of the tickets.
      */
     private final NavigableMap<byte[], StoredTicket> orphans = new ConcurrentSkipListMap<>(KeyInterval.order(false));
 

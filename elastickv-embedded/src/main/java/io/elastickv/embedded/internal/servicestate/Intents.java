@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread may look up the transaction that blocks a key or a range. All other methods must be called on the apply
  * thread.
  *
- * <p>A transaction's shared lock on a key starts to block readers when the key expires. To look up the transaction that
- * blocks a key, a query must therefore pass the current time. The current time is the later of two times: the query's
- * own read time, and the latest timestamp in the shard's log.
+ * <p>A shared lock blocks readers once the locked key has expired, because the transaction that holds the lock relies
+ * on the key being present. A query that looks up the blocking transaction must therefore pass the current time. That
+ * time is the query's own read time or the latest timestamp in the shard's log, whichever is later.
  */
 public final class Intents {
     private record KeyLock(Intent intent, Access access) {}

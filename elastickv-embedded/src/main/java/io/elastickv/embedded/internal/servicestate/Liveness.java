@@ -103,10 +103,9 @@ public final class Liveness {
     /**
      * Creates the tracker for a committed transaction, in the shard that recorded the commit.
      *
-     * <p>If the transaction's heartbeats stop, this shard's leader finishes the transaction without checking whether
-     * the heartbeats are merely delayed. Skipping the check is harmless, because the transaction has already committed.
-     * The leaders of the transaction's other shards first check for delayed heartbeats, so this leader acts before
-     * them.
+     * <p>A committed transaction cannot be aborted by mistake. If its heartbeats stop, the leader of the shard that
+     * recorded the commit therefore finishes the transaction without checking whether the heartbeats are merely
+     * delayed. The leaders of the transaction's other shards do make that check, and so act later.
      */
     static Liveness ofCommit(long committedMillis) {
         return new Liveness(true, committedMillis);

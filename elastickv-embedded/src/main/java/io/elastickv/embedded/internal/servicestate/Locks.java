@@ -78,9 +78,9 @@ final class Locks {
         grant(queue);
         TicketQueue old = load(command.name());
         long oldPermits = occupiedPermits(queue.name, old);
-        // A client may no longer hold its permits while an unfinished transaction still relies on them. The permits
-        // stay occupied until that transaction finishes, normally only a moment later, so count them as free here. A
-        // request for these permits is then queued instead of refused, even if the caller asked not to wait.
+        // "free" ignores permits that their holder has released but that an unfinished transaction still relies on.
+        // Such permits become available when the transaction finishes, normally only a moment later. A request that
+        // needs these permits is therefore queued instead of refused, even if the caller asked not to wait.
         boolean free =
                 queue.waiters.isEmpty() && oldPermits + queue.heldPermits() + request.permits() <= request.capacity();
         long refusal = refusal(queue, old, request, free || command.waits());

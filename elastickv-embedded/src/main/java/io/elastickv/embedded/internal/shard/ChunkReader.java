@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * another shard. Expired entries are included, and so are the hidden entries that store watches, locks and
  * transactions.
  *
- * <p>Writes to the slots may continue during the iteration. Every entry that these writes leave unchanged is returned.
- * Not thread-safe, and must not be used on an event loop.
+ * <p>Writes to the slots may continue during the iteration. The reader returns every entry that these writes leave
+ * unchanged. This class is not thread-safe, and must not be used on an event loop.
  */
 final class ChunkReader {
 

@@ -336,9 +336,9 @@ public final class LoadMeter {
     }
 
     /**
-     * Copies the rates of slots that came from another shard, so that the slots do not look idle at first. Slots that
-     * this meter does not cover are ignored. May be called from any thread, but two meters must not copy from each
-     * other at the same time.
+     * Copies the read and write rates of slots that came from another shard, so that the slots do not look idle at
+     * first. Slots that this meter does not cover are ignored. Any thread may call this method, but two meters must not
+     * copy from each other at the same time.
      *
      * @param from the meter of the other shard's current or former replica on this node
      */

@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
  * Reads one slot of the local replica for one transaction, on the calling thread (ADR 0044). All results together are a
  * consistent snapshot of the slot. The snapshot may be outdated and ignores locks, so a commit must validate it.
  *
- * <p>If the slot has not changed since the transaction's previous read, a read only looks up its own keys. If the slot
- * has changed, the read also checks that the earlier results are still valid, and blocks writes to the slot meanwhile.
- * Not thread-safe, and must not be used on an event loop.
+ * <p>If the slot has not changed since the transaction's previous read, a read only looks up the requested keys. If the
+ * slot has changed, the read also checks that the earlier results are still valid, and blocks writes to the slot during
+ * that check. This class is not thread-safe, and must not be used on an event loop.
  */
 public final class LocalSlot {
 
@@ -37,8 +37,9 @@ public final class LocalSlot {
     private static final int MAX_KEYS = 1_000;
 
     /**
-     * The maximum total number of lookups for checking earlier results again. Beyond this number, the regular queries
-     * are cheaper, because they check only the keys that have changed.
+     * The maximum total number of key lookups that this object spends on checking that the transaction's earlier reads
+     * are still valid. Beyond this number, sending regular queries to the shard is cheaper, because a query checks only
+     * the keys that have changed.
      */
     private static final int MAX_CHECKED_KEYS = 8_192;
 

@@ -224,10 +224,9 @@ final class OwnershipExecutor {
      * Makes the versions of later writes jump to at least the time {@code millis}, expressed in microseconds since
      * 1970.
      *
-     * <p>Raising the versions to {@code millis}, expressed in microseconds, puts new versions above all versions
-     * assigned before that time. The reason is that a version never exceeds the current time in microseconds. Unless it
-     * is raised, the version grows by one per log entry. A log gets fewer than one entry per microsecond, so the clock
-     * always grows faster than the version.
+     * <p>After the jump, new versions are higher than all versions that were assigned before the time {@code millis}.
+     * This holds because a version never exceeds the current time in microseconds. Apart from such jumps, the version
+     * grows by one per log entry, and a log gets fewer than one entry per microsecond.
      */
     private AppliedState raiseVersions(AppliedState present, long index, long now, long millis) {
         long offset = Math.max(present.versionOffset, TimeUnit.MILLISECONDS.toMicros(millis) - index);

@@ -15,9 +15,9 @@ import io.elastickv.embedded.internal.command.Command;
  *     result may contain a key's previous value. Above this size, the oldest results that contain values are discarded,
  *     but at least one such result is kept.
  * @param maxHeapBytes the maximum heap size of all sessions, or 0 for no limit. Above this size, the results of the
- *     least recently used sessions are discarded. A result may contain a key's previous value. Such values count toward
- *     {@code maxPayloadBytes} instead of this limit. Unless {@code maxHeapBytes} is 0, the values' object overhead
- *     counts toward {@code maxPayloadBytes} too.
+ *     least recently used sessions are discarded. The values in the results do not count toward this limit, because
+ *     {@code maxPayloadBytes} limits them. If {@code maxHeapBytes} is not 0, {@code maxPayloadBytes} covers the values'
+ *     object overhead as well.
  */
 public record SessionLimits(
         int maxSessions, long idleMillis, int maxResultsPerSession, long maxPayloadBytes, long maxHeapBytes) {

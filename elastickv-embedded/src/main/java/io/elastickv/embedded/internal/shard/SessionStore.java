@@ -243,10 +243,10 @@ final class SessionStore {
     SessionStore copy() {
         List<Captured> all = capture();
         SessionStore copy = new SessionStore();
-        // The original store and the new store share their result objects, so neither may modify those objects in
-        // place. To detect sharing, stores and objects carry a counter, the "period". Before modifying an object from
-        // an earlier period, a store clones the object. capture() has just advanced this store's period. Give the new
-        // store the same period, so that it also clones the shared objects.
+        // Give the copy this store's period, so that the copy also clones the shared result objects before modifying
+        // them. The period is a counter for copy-on-write. Each result object records a period, and a store clones any
+        // object from an earlier period before modifying the object. The call of capture() above has just advanced this
+        // store's period, so all shared objects are from an earlier period.
         copy.period = period;
         Map<Long, Session> byId = new HashMap<>();
         for (Captured captured : all) {

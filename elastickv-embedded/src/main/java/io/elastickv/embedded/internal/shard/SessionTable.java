@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * The results of a closed session are gone. If the shard accepted the session again, a retried command could be applied
  * twice.
  *
- * <p>A session that the shard does not know may be new, or may have been closed. To tell the two apart, the shard
- * remembers when a session that is now closed was last used, taking the latest such time. The shard accepts an unknown
- * session only if it was opened after that time, which proves that it is new.
+ * <p>The shard must therefore tell new sessions from closed sessions. For this purpose, the shard keeps one timestamp:
+ * the latest time at which any of the closed sessions was used. A session that was opened after that time cannot be one
+ * of the closed sessions. The shard accepts an unknown session only in that case.
  *
  * <p>Every replica discards the same sessions and results at the same log position. Used on the apply thread only.
  */
@@ -235,8 +235,8 @@ final class SessionTable {
      * <p>Suppose that shard A knows a session and shard B does not. The merge decides as follows:
      *
      * <ul>
-     *   <li>Normally, shard B has closed only sessions that were idle for longer than the idle timeout. A session that
-     *       is still in use cannot be among them, so the merge keeps shard A's session open.
+     *   <li>Normally, all sessions that B has closed were idle for longer than the idle timeout. B then cannot have
+     *       closed a session that is still in use, so the merge keeps the session open.
      *   <li>If B has closed any session that was used more recently, B may have closed this session too. The merge then
      *       closes the session.
      * </ul>

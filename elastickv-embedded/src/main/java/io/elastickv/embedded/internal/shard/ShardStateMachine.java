@@ -114,8 +114,8 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Sets the callback that creates the child replica when this shard splits. Must be called before the first entry is
-     * applied. A child starts with the same callback.
+     * Sets the callback that creates the new shard's replica when this shard splits. The new shard inherits the
+     * callback. Call this method before the first entry is applied.
      */
     public void onSplit(SplitHost host) {
         ownership.onSplit(host);
@@ -435,9 +435,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     public @Nullable MergeChunk readGiven(long epoch, List<MergeChunk.Session> sessions) {
         AppliedState present = state;
         GivenChunk given = present.given;
-        // The data includes a list of client sessions and a timestamp. The receiving shard needs a timestamp that is
-        // not older than the list. This shard may have closed sessions since it handed the slots over, so send its
-        // current log time instead of the time of the handover.
+        // Send this shard's current log time, not the time of the handover. This shard may have closed client sessions
+        // since the handover, so the list of sessions can be newer than the handover. The receiving shard uses the time
+        // to judge whether the closed sessions were idle, and needs a time that is not older than the list.
         return given == null || given.slots().epoch() != epoch
                 ? null
                 : given.read(present.store.logTimeMillis(), sessions);

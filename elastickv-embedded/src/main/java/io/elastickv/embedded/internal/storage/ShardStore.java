@@ -182,9 +182,9 @@ public interface ShardStore extends AutoCloseable {
     }
 
     /**
-     * Throws an exception if any slot up to {@code last} has been handed to another store. A reader that has used
-     * {@link #nextSlot} must call this method afterwards, because a skipped slot may have moved in the meantime. The
-     * apply thread, which performs such moves itself, needs no check.
+     * Throws an exception if any slot up to {@code last} has moved from this store to another store. A reader must call
+     * this method after iterating with {@link #nextSlot}, because a slot that the iteration skipped as empty may in
+     * fact have moved away. The apply thread needs no check, because that thread moves the slots itself.
      */
     void checkKept(int last);
 

@@ -156,9 +156,10 @@ class ExactlyOnceTest {
                 keys.put(envelope.sequence(), new String(((Command.Increment) envelope.command()).key(), UTF_8));
                 notRefused.merge(numberOf(envelope), 1, Integer::sum);
                 keys.forEach((sequence, key) -> {
-                    // Each write is sent with a sequence number. Once the client acknowledges a number, the write must
-                    // have completed, provided that at least one attempt with that number was not refused. If all those
-                    // attempts were refused, the client may still be retrying the write under a new number.
+                    // With ackedBelow, the client tells the shard to discard the results for all lower sequence
+                    // numbers. The writes with those numbers must therefore have completed. The exception is a number
+                    // whose attempts were all refused or never sent: the client may still be retrying that write under
+                    // a new number.
                     if (sequence < envelope.ackedBelow()
                             && notRefused.get(new Numbered(envelope.sessionId(), sequence)) > 0) {
                         assertThat(writes.get(key).times())

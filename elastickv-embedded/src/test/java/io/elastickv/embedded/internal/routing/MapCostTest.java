@@ -166,10 +166,10 @@ final class MapCostTest {
         assertThat(KeySlot.of(Bytes.utf8("c"))).isBetween(7_000, 8_191);
         fill(40_000, i -> i < 20_000 && i % 4 > 0 ? "{c}" + i : "k" + i);
 
-        // Eviction estimates a cutoff age from a sample, and removes all older entries. fill() writes in batches. The
-        // entries with the prefix {c} in one batch share one age, so they are evicted together. The size limit below is
-        // chosen to put the cutoff in the middle of the second batch. Even an inexact estimate then spares the third
-        // batch.
+        // Eviction estimates a cutoff age from a sample, and removes all older entries. fill() writes 2,000 entries per
+        // batch. A batch's {c} entries are in one slot and have the same age, so they are evicted together. The size
+        // limit below aims the cutoff at the middle of the second batch, so that even an inexact estimate spares the
+        // third batch.
         evictDownTo(39_900);
         assertThat(map.asMap().entrySet())
                 .filteredOn(entry -> KeySlot.of(map.storeKey(entry.getKey())) <= 8_191 && entry.getValue() < 10_000)

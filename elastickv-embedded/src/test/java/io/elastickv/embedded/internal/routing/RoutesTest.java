@@ -199,9 +199,10 @@ class RoutesTest {
     void whatIsToldOfASlotIsNotMoreThanWhatIsKnown() {
         RouteBook book = book();
         book.learn(List.of(claim(0, 2, 0, 8191)));
-        // An epoch is a version of slot ownership. The node knows that shard 0 owns slots 0 to 8191 in epoch 2, but not
-        // who owns slot 9000 in that epoch. For slot 9000, the node must therefore still report epoch 1. A node that
-        // was told "shard 0 in epoch 2" would later ignore the real owner in epoch 2, which is shard 5.
+        // This node knows that shard 0 owns slots 0 to 8191 in epoch 2 (an epoch is a version of slot ownership). It
+        // does not know that shard 5 now owns slot 9000. When asked about slot 9000, the node must answer "shard 0 in
+        // epoch 1". If the answer were "shard 0 in epoch 2", the asking node would later ignore shard 5's claim for the
+        // same epoch.
         assertThat(book.table().runOf(9000).claim().epoch()).isEqualTo(1);
         RouteBook asker = book();
         asker.learn(List.of(book.table().runOf(9000).claim()));

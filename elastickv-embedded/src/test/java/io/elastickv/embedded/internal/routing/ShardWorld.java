@@ -56,9 +56,9 @@ final class ShardWorld implements AutoCloseable {
         String leader;
         long term = 1;
         /**
-         * The claims that this shard's splits have produced. A claim states which slots a shard owns. A real node
-         * learns these claims by applying the splits. A simulated node is therefore given the claims before it answers
-         * that a slot belongs to another shard.
+         * The claims (statements of which slots a shard owns) that resulted from this shard's splits. A real node that
+         * rejects a slot after a split has applied the split, and so knows these claims. To imitate that, the
+         * simulation gives a node the claims just before the node answers that a slot belongs to another shard.
          */
         final List<Claim> splits = new ArrayList<>();
         /** The time before which no node serves this shard. */

@@ -47,9 +47,9 @@ final class Lane {
     /**
      * The Raft group in which the operation's session was opened.
      *
-     * <p>Each command carries an acknowledgment, which tells the shard that all of the session's commands below a given
-     * sequence number are finished. If the operation is redirected to another group, the current acknowledgment is
-     * saved in {@code ackedBelow}. All attempts at other groups send that saved value.
+     * <p>Each command tells the shard that all of the session's commands below a certain sequence number are finished.
+     * An attempt in the session's own group computes that number afresh. When the operation is redirected away from
+     * that group, the number is saved in {@code ackedBelow}, and all attempts in other groups send the saved number.
      */
     private int home;
 

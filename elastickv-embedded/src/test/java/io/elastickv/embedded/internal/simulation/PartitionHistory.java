@@ -99,9 +99,9 @@ final class PartitionHistory {
         long steps = 0;
         while (!queue.isEmpty()) {
             Configuration current = queue.remove();
-            // Skip this candidate order if an earlier candidate reached the same state using only a subset of this
-            // one's writes with unknown outcome. Every continuation of this candidate is also possible for the earlier
-            // candidate.
+            // A candidate order may apply or leave out each write whose outcome is unknown. Skip this candidate if an
+            // earlier candidate reached the same state and applied no such write that this candidate left out. The
+            // earlier candidate can continue in every way that this candidate can.
             List<BitSet> earlier =
                     visited.computeIfAbsent(List.of(current.completed, current.entries), key -> new ArrayList<>());
             if (earlier.stream().anyMatch(used -> used.stream().allMatch(current.unknown::get))) {

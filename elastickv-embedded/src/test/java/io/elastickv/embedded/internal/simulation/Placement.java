@@ -116,9 +116,9 @@ final class Placement implements EventSink {
     /**
      * Runs the simulation until the future completes or times out.
      *
-     * <p>This method can return late. While the caller waits, the simulation may start a planning run of another
-     * placement driver. The method cannot return until that run has ended. To the caller, its own thread just seems
-     * slow.
+     * <p>This method can return late. The method runs the simulation's events on the calling thread, and one event may
+     * be a whole planning run of another placement driver. The method cannot return until that run has ended. For the
+     * caller, the effect is the same as running on a slow thread.
      */
     <T> T get(CompletableFuture<T> future, long nanos)
             throws ExecutionException, InterruptedException, TimeoutException {

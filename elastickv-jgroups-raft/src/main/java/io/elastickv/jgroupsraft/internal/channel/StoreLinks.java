@@ -197,9 +197,9 @@ public final class StoreLinks extends Protocol {
      * Sets the addresses of the protocols. This protocol gets the channel's address, and all protocols above get the
      * node's raft address.
      *
-     * <p>JGroups does not overwrite the raft address that this method gives to the protocols above. JGroups calls
-     * {@code setAddress} from the top of the stack downwards, so it has already called those protocols when this method
-     * runs.
+     * <p>JGroups calls {@code setAddress} on every protocol, from the top of the stack downwards. The protocols above
+     * have therefore already received the channel's address when this method runs. This method replaces that address
+     * with the raft address, and JGroups does not overwrite it afterwards.
      */
     @Override
     @SuppressWarnings("TypeParameterUnusedInFormals") // JGroups declares the signature.

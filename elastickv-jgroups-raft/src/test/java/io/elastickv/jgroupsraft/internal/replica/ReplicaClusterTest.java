@@ -170,8 +170,9 @@ class ReplicaClusterTest {
             onLeader.awaitMore(50);
             cluster.isolate(leader);
             onFollower.awaitMore(50);
-            // After the partition, JGroups retransmits the entries that the new leader has sent to the deposed leader.
-            // Write more than a leader sends without an acknowledgement, so that retransmission is not enough.
+            // The deposed leader must need a snapshot to catch up. When the partition heals, however, JGroups
+            // retransmits the entries that the new leader has already sent. So write more data than a leader sends
+            // without an acknowledgement.
             Bytes filler = Bytes.utf8("filler");
             for (int i = 0; i < 80; i++) {
                 cluster.store(follower).put(filler, Bytes.copyOf(new byte[64 << 10]));

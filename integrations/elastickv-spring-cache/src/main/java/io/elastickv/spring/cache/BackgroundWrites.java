@@ -324,7 +324,8 @@ final class BackgroundWrites {
 
     /**
      * Returns the value that a write should store, or null for a removal. If another write failed while this write was
-     * queued, the value may be outdated, so this method first turns the write into a removal.
+     * queued, there may have been an outage during which other nodes changed the key. The queued value could then be
+     * outdated, so this method first turns the write into a removal.
      */
     private @Nullable Bytes currentValue(Write write) {
         if (write.value != null && !write.started && write.failuresBefore != failures) {

@@ -182,9 +182,9 @@ final class CacheMemory {
         }
 
         /**
-         * Starts a check of the memory use if one is due. The very first check starts at once. A later check starts
-         * only if at least one write that has not been measured yet has completed, because a check may miss writes that
-         * are still in flight.
+         * Starts a check of the memory use if one is due. The very first check starts at once. A later check waits
+         * until at least one of the unmeasured writes has completed. While all those writes are still in flight, a
+         * check could miss every one of them.
          */
         private void checkIfDue() {
             if (startedChecks == 0 || (spentShare() >= 0.5 && spent > inFlight)) {

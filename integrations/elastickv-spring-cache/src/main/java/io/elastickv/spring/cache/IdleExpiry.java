@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>If less than 9 minutes (9/8) remain, the node extends the expiry.
  * </ul>
  *
- * <p>With a time to idle of 8 minutes, an entry stays for at least 8 minutes after every read. Some reads check the
- * entry's remaining time, and extend it if less than 9 minutes remain. Every other read comes at most 1 minute after
- * such a check, so at least 8 minutes still remain.
+ * <p>In this example, an entry stays for at least 8 minutes after every read. A read that makes the check leaves the
+ * entry with at least 9 minutes. A read that skips the check comes at most 1 minute after a check, so at least 8
+ * minutes still remain.
  *
  * <p>An entry's expiry is extended at most about eight times during one time-to-idle period. The entry's shard reports
  * how much time the entry has left, so a wrong clock on the reading node does no harm.

@@ -173,9 +173,10 @@ final class SharedLoads {
     /**
      * Returns whether a waiting caller may use the value that another caller has loaded.
      *
-     * <p>A caller may use only a load that began after the caller arrived. An earlier load may have read an old value,
-     * and the key may have been evicted before the caller arrived. The first load that a caller waits for is always
-     * such an earlier load. When that load ends, the caller therefore ignores its value and reads the cache again.
+     * <p>A caller may use only a load that began after the caller arrived. An earlier load may have read its value
+     * before the application evicted the key, so that value may be stale. The first load that a caller waits for was
+     * already running when the caller arrived. The caller therefore ignores that load's value and reads the cache
+     * again.
      */
     private static boolean isUsable(Outcome outcome, boolean first) {
         return outcome == Outcome.LOADED && !first;

@@ -230,9 +230,9 @@ public final class ElastickvSession implements Session {
      * would give the login to anyone who knows the old session ID (session fixation). The new session therefore
      * receives none of that request's changes.
      *
-     * <p>The concurrent request that saved first (the winner) may have been a logout, which the new session must not
-     * undo. Attributes that the current request has changed are always kept. Any other attribute is dropped from the
-     * new session if the winner has changed or removed it.
+     * <p>The winner may also have been a logout, which the new session must not undo. The new session therefore omits
+     * every attribute that the winner has changed or removed, unless the current request has changed that attribute
+     * too.
      */
     synchronized SessionState fork(SessionState own, SessionState winner) {
         Map<String, Bytes> attributes = new HashMap<>(own.attributes());

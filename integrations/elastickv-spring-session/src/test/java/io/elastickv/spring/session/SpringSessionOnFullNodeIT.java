@@ -24,8 +24,9 @@ class SpringSessionOnFullNodeIT {
             var concurrent = sessions.findById(session.getId());
             Ballast.fill(cluster);
 
-            // The access after 5 seconds only postpones the expiry, which a full node allows. The access after 120
-            // seconds would normally rewrite the stored session, which a full node refuses.
+            // Both accesses must succeed although the node's memory is full. The access after 5 seconds only postpones
+            // the expiry, which the node allows. The access after 120 seconds would normally rewrite the stored
+            // session. The node refuses the rewrite, so that access also just postpones the expiry.
             for (int seconds : new int[] {5, 120}) {
                 var reader = sessions.findById(session.getId());
                 reader.setLastAccessedTime(reader.getCreationTime().plusSeconds(seconds));

@@ -50,9 +50,9 @@ final class RateEstimator {
         double reports = Math.max(1, Math.floor(seconds - REPORT_DELAY_SECONDS));
         double decay = Math.exp(-reports / AVERAGING_SECONDS);
         // Each sample is a moving average from the load reports. Skip two kinds of sample that say nothing about the
-        // rate. If the average is unchanged, no new report has arrived. If the average has dropped much faster than it
-        // can decay, a report was incomplete. When some slots become a hot spot, their node omits these slots from one
-        // report.
+        // rate. An unchanged average means that no new report has arrived. An average that has dropped much faster than
+        // it can decay means that a report was incomplete. A report is incomplete, for example, when slots become a hot
+        // spot, because their node then omits those slots from one report.
         skipped = !skipped && average > 0 && (sample == average || sample < average * decay / 2);
         if (!skipped) {
             double estimate = (sample - decay * average) / (1 - decay);

@@ -22,9 +22,9 @@ import java.util.Map;
  * writes to that entry could conflict. Calls therefore share an entry only if their first key is the same. Calls with
  * the same first key wait for each other anyway.
  *
- * <p>The result of a function call is stored in an entry, and normally stays there until a later call reuses the entry.
- * Until then, large results in many slots could fill the replicas' memory. To prevent this, the class also selects
- * results to be removed without waiting for a later call. Thread-safe.
+ * <p>A call's result normally stays in its channel's entry until a later call reuses the channel. Large results in many
+ * unused channels could fill the replicas' memory. This class therefore limits their total size, and selects the oldest
+ * for removal. Thread-safe.
  */
 final class CallChannels {
 
@@ -48,9 +48,8 @@ final class CallChannels {
     /**
      * The results that an idle channel has left in the cluster.
      *
-     * @param id the call ID to send with the request that removes the stored results. The ID identifies the group of
-     *     calls (the channel) that produced the results. The ID also tells the receiver that all earlier calls of that
-     *     group have ended.
+     * @param id the call ID for the request that removes the results. The ID names the channel, and states that all of
+     *     the channel's earlier calls have ended, so that their results are no longer needed.
      * @param bytes an upper bound for the size of the results
      */
     record StoredResults(int slot, CallId id, long bytes) {}

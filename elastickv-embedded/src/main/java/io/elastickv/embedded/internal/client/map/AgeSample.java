@@ -69,8 +69,8 @@ final class AgeSample {
      * Returns whether the entries added so far are representative of the whole map. The result is false if one sampled
      * slot holds too many of the entries, or if the number of entries is far from {@code expected}.
      *
-     * <p>Hash tags can put many of the map's keys into a single slot that was not sampled. The sampled slots then hold
-     * fewer entries than {@code expected}, so this method detects that uneven distribution too.
+     * <p>The comparison with {@code expected} also detects a crowded slot that was not sampled. If hash tags put many
+     * of the map's keys into such a slot, the sampled slots hold fewer entries than expected.
      *
      * @param expected the number of entries that the sampled slots would hold if all slots held the same number
      */
@@ -81,8 +81,9 @@ final class AgeSample {
     /**
      * Returns a predicate that accepts approximately the {@code count} oldest of the map's {@code size} entries.
      *
-     * <p>Write times are known only roughly, as time intervals (see {@link WriteTimeline}). The predicate accepts whole
-     * intervals, oldest first, until only a part of the next interval is needed.
+     * <p>Write times are known only roughly, as time intervals (see {@link WriteTimeline}). The predicate accepts all
+     * entries of the oldest interval, then all entries of the next interval, and so on. From the last of these
+     * intervals, the predicate accepts only enough entries to reach {@code count}.
      *
      * <p>Entries written in the same time interval can be ordered by age only if they belong to the same shard. Suppose
      * that 30 % of an interval's entries are needed to reach {@code count}. The predicate then accepts, from each

@@ -165,9 +165,9 @@ final class MergingReader implements RangeSource.Reader {
     }
 
     /**
-     * Returns the query for the next page of a run, which is one shard's sorted stream of entries. The first page has a
-     * little more than {@code wanted / allRuns} entries. Every page makes the shard search all slots of the run, so
-     * later pages are larger to save searches.
+     * Returns the query for the next page of a run, which is the sorted stream of entries from one shard's range of
+     * slots. The first page is a little larger than the run's share of the wanted entries, {@code wanted / allRuns}.
+     * Later pages are larger still, because the shard must search every slot of the range for each page.
      */
     private RangeQuery.MapPage nextQuery(Run run, int wanted, int allRuns) {
         long share = Math.min(wanted, MIN_RUN_ENTRIES + 5L * wanted / (4L * allRuns));

@@ -22,9 +22,9 @@ final class SizeKeeper {
      * The minimum for {@link #slack}. The slack is the number of entries by which the map's estimated size may exceed
      * the maximum before writers must wait.
      *
-     * <p>Until the map's entries are next counted, the size estimate assumes that every write adds an entry. Writes
-     * that only replace entries therefore raise the estimate too. If the estimate could exceed the maximum by too
-     * little, even those writes would have to wait for the next count.
+     * <p>The slack must not be too small, because the size estimate is often too high. Between two counts of the map's
+     * entries, the estimate assumes that every write adds an entry. With little slack, even writes that only replace
+     * entries would have to wait for the next count.
      */
     private static final long LEAST_SLACK = 1_000;
 
@@ -40,8 +40,9 @@ final class SizeKeeper {
      * COUNTS_PER_FILL} entries, or earlier. For example, with a maximum of 6,400 entries, a count is due after at most
      * 100 writes.
      *
-     * <p>Counts are needed even while the map has room. Each count records the shards' versions in the
-     * {@link WriteTimeline}, from which eviction later estimates the ages of entries.
+     * <p>The entries must be counted regularly even while the map has room, because counting also records each shard's
+     * current version in the {@link WriteTimeline}. Eviction later estimates an entry's age by comparing the entry's
+     * version with the recorded versions.
      */
     private static final int COUNTS_PER_FILL = 64;
 

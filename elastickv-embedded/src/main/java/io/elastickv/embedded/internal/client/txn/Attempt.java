@@ -205,9 +205,9 @@ final class Attempt implements AutoCloseable {
     /**
      * Ends the attempt as if it had found a conflict.
      *
-     * <p>Several transactions can run one after another in one attempt, and are then committed together. Until that
-     * commit, the writes of the earlier transactions are uncommitted. This method is called when a transaction tries to
-     * read those writes, although it is allowed to see only committed data.
+     * <p>This method is called when a transaction that may see only committed data is about to read uncommitted writes.
+     * Such writes exist because several transactions can run one after another in one attempt, and are committed
+     * together only at the end.
      */
     void abortSharing() {
         conflicted = true;

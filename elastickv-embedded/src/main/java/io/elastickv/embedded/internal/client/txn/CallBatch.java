@@ -40,9 +40,10 @@ final class CallBatch {
     private static final long MAX_RUNNING_NANOS = 20_000_000L;
 
     /**
-     * After conflicts, a transaction may be committed together with other calls, which must then wait while the
-     * transaction's code runs. This is allowed only if the transaction stays within this limit on running time and the
-     * following limit on the number of keys.
+     * The time limit for the code of a transaction that is to be committed together with other calls. A transaction
+     * without declared keys runs alone at first, but may join the queue of its keys after conflicts. The other calls in
+     * that queue wait while the transaction's code runs. The transaction therefore joins only if its code ran for less
+     * than this time and used at most {@link #MAX_LEARNED_KEYS} keys.
      */
     private static final long MAX_SHARED_BODY_NANOS = 5_000_000L;
 
@@ -188,9 +189,9 @@ final class CallBatch {
      * <ul>
      *   <li>The batch has already fetched the call's keys.
      *   <li>The batch's deadline is not much earlier than the call's deadline.
-     *   <li>There is no risk that the call returns outdated values. If the call arrived no later than the batch's
-     *       initial calls, the batch fetched the values after that arrival, so there is no risk. If the call arrived
-     *       later, the batch must be certain to end with a commit, because a commit validates all reads.
+     *   <li>The call cannot return outdated values. This condition holds if the call arrived no later than the batch's
+     *       initial calls, because the batch then fetched the values after the call's arrival. For a later call, the
+     *       condition holds only if the batch is certain to end with a commit, which validates all reads.
      * </ul>
      */
     private boolean isPreparedFor(QueuedCall<?> call) {

@@ -98,9 +98,8 @@ final class CallQueue {
     }
 
     /**
-     * Records that a call has arrived. After a batch of calls has finished, the queue may wait briefly for as many new
-     * calls as the batch has answered. If this call is the last of the awaited calls, returns the {@code Gathering}
-     * that represents the wait. Otherwise returns null.
+     * Counts a new call toward the queue's wait for more calls. After a batch has answered n calls, the queue may wait
+     * briefly for n new calls. This method returns that wait if the new call is the nth, and returns null otherwise.
      */
     @Nullable
     Gathering callArrived() {

@@ -42,8 +42,7 @@ record ConflictHistory(
         Set<Bytes> written = new LinkedHashSet<>(draft.writtenKeys());
         if (!complete) {
             // The transaction's code did not run to its end, so some of its writes may be unknown. Assume that the code
-            // would have written every key that it read. Leave out the keys that the previous attempt read but did not
-            // write.
+            // would have written each key that it read, unless the previous attempt read that key without writing it.
             read.stream().filter(key -> !isOnlyRead(key)).forEach(written::add);
             if (readKeys.size() + writtenKeys.size() <= 2 * Transaction.MAX_KEYS) {
                 read.addAll(readKeys);

@@ -39,8 +39,8 @@ public final class Coordinator {
     }
 
     /**
-     * Returns the transaction ID under which this attempt takes locks before its commit. Locks with this ID do not
-     * block the attempt's own commit. The ID must not be used for the commit itself.
+     * Returns the transaction ID that owns the locks that this attempt takes before its commit. The commit must use a
+     * different ID. Both IDs belong to the same attempt, so the locks do not block the commit.
      */
     TransactionId lockOwner() {
         return new TransactionId(beganMillis, firstPart, 0, 0);
@@ -63,8 +63,8 @@ public final class Coordinator {
     }
 
     /**
-     * Creates a two-phase commit that is only prepared and never committed. Its prepared parts (intents) serve as locks
-     * on the keys. Uses the commands of cluster version 2.
+     * Creates a two-phase commit whose only purpose is to lock keys. Only the prepare phase runs, and the prepared
+     * parts (intents) act as the locks. This way of locking uses the commands of cluster version 2.
      */
     TwoPhaseCommit newLockingPart(SlotBatches batches) {
         hasLocks = true;

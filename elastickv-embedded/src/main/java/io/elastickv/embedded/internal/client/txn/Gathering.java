@@ -18,9 +18,9 @@ final class Gathering {
     final CallQueue queue;
 
     /**
-     * The keys that were declared by the previous batch of transaction calls. The same callers are expected to call
-     * again with these keys. While the queue waits for those new calls, the keys stay assigned to the queue, so that
-     * the new calls join the same queue.
+     * The keys that the calls of the previous batch declared. The same callers are expected to declare these keys
+     * again. A new call joins the queue to which its keys are assigned, so these keys stay assigned to {@link #queue}
+     * until the wait ends.
      */
     final Collection<Bytes> keys;
 

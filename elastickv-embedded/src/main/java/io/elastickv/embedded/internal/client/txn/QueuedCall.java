@@ -108,9 +108,9 @@ final class QueuedCall<T extends @Nullable Object> {
      * Returns whether the call is queued under keys that were learned from an earlier attempt, because the caller
      * declared no keys.
      *
-     * <p>A call whose caller declared no keys must never see uncommitted writes. The calls of a batch commit together,
-     * so the writes of earlier calls are still uncommitted. The call can therefore join a batch only if those calls
-     * wrote none of the keys that it uses.
+     * <p>Such a call must never see uncommitted writes. A batch commits all its calls together, so the writes of the
+     * batch's earlier calls are still uncommitted when this call runs. This call can therefore join a batch only if the
+     * batch has not written any of this call's keys.
      */
     boolean hasLearnedKeys() {
         return kind.isShared() && keysOfCaller.isEmpty();

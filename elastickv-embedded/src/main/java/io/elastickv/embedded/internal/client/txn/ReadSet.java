@@ -65,8 +65,8 @@ final class ReadSet {
     private final NavigableMap<Integer, ShardReads> shardsByFirstSlot = new TreeMap<>();
 
     /**
-     * Whether the time of the snapshot has moved forward, and some shards have yet to confirm that the earlier reads
-     * are still valid. The flag can stay set after a failed read.
+     * This flag is set while some shards have yet to confirm that the earlier reads are still valid, after the
+     * snapshot's time has moved forward. The flag can stay set after a failed read.
      */
     private boolean confirming;
 
@@ -414,8 +414,8 @@ final class ReadSet {
         /** Processes the answers to one set of parallel queries. Returns false if the answers show a conflict. */
         private boolean accept(List<ShardReads.Request> requests, List<TransactionAnswer> answers) {
             shardsByFirstSlot.values().forEach(ShardReads::beginRound);
-            // The shards whose answers may contain data that is newer than the snapshot. If there are any, the snapshot
-            // must move forward to the time of those answers.
+            // Collect the shards whose answers may contain data that is newer than the transaction's snapshot. If there
+            // is such a shard, the snapshot must move forward to the time at which those shards answered.
             Set<ShardReads> newer = new LinkedHashSet<>();
             for (int i = 0; i < requests.size(); i++) {
                 ShardReads.Request request = requests.get(i);

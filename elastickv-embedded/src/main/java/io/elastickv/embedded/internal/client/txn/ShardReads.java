@@ -154,9 +154,9 @@ final class ShardReads {
     /**
      * Returns the next query for a cluster in which the third version is active.
      *
-     * @param confirming whether the query must check all earlier reads that may be outdated. Pass true if the point in
-     *     time of the transaction's snapshot has changed. If false, the query checks those reads only if there are few
-     *     of them, as a precaution in case its answer changes that point in time.
+     * @param confirming whether the query must check all earlier reads that may be outdated. Pass true if the
+     *     transaction's snapshot has moved to a later time. If false, the query still checks those reads if there are
+     *     only a few, because the query's own answer may move the snapshot and make the check necessary.
      */
     Request request(List<byte[]> keys, int maxValueBytes, RangeQuery.@Nullable Page page, boolean confirming) {
         boolean doubtAll = reads.size() <= FEW_READS || version == NO_VERSION;

@@ -20,9 +20,9 @@ import java.util.Map;
  *
  * <p>A key may have several steps, which run in order.
  *
- * <p>Increments and conditional puts or deletes are allowed only in the primary slot, which records the commit. In all
- * other slots, the transaction's writes must be plain puts and deletes. The reason is that a restore from a backup may
- * have to apply those writes, without knowing the versions of the keys.
+ * <p>Only the primary slot may have increments and conditional puts or deletes. The writes in all other slots must be
+ * plain puts and deletes. A backup can catch a transaction that has committed but has not yet applied its writes in
+ * those slots. The restore must then apply the writes itself, without knowing the versions of the keys.
  */
 public final class SlotBatches {
     private final Map<Integer, Command.AtomicBatch> bySlot = new LinkedHashMap<>();

@@ -250,10 +250,10 @@ final class ChangeStream<K, V> {
                 // changes up to the current position (the variable "later"). The subscriber misses nothing: the entries
                 // are read afterwards, so they already reflect the skipped changes.
                 //
-                // Do not skip the changes in the next few slots. A node that runs the previous release lists the keys
-                // of several slots at once, so it may have listed these slots already. A key that was created after
-                // that listing is missing from the list. The subscriber can learn of such a key only from the change
-                // that created it.
+                // The next few slots are an exception, and their changes must not be skipped. A node that runs the
+                // previous release lists the keys of several slots at once, and later reads the entries from that list.
+                // Such a node may have listed the next few slots already. A key that was created since then is missing
+                // from the list, so only its change can tell the subscriber about the key.
                 int first = EntryPage.nextRelistableSlot(source.slot());
                 later.within(first, KeySlot.COUNT).forEach(range -> cursor = cursor.with(range));
                 sendState(

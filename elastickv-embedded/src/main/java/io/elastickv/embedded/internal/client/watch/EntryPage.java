@@ -48,9 +48,9 @@ public record EntryPage(
         CompletableFuture<EntryPage> read(Store store);
 
         /**
-         * Returns a new page reader that lists the keys of {@code firstSlot} and all higher slots again. The current
-         * reader may have listed those keys in advance, and would then miss keys that were created later. The new
-         * reader discards the old list for those slots, and so finds the later keys too.
+         * Returns a source that discards the keys already listed for {@code firstSlot} and all higher slots, and lists
+         * those slots anew. A source may list keys before it reads their values, and then misses keys that are created
+         * after the listing. The returned source finds those keys too.
          *
          * @param firstSlot a result of {@link EntryPage#nextRelistableSlot} for this source's slot
          * @param random chooses the ID of the new scan
@@ -125,9 +125,9 @@ public record EntryPage(
      * Returns the first slot after {@code slot} that the scan has certainly not looked at yet. A scan can look ahead,
      * by listing the keys of a whole group of slots at once. The result is the first slot of the next group.
      *
-     * <p>A scan looks ahead only if a node of the previous release answers the scan, which can happen during a rolling
-     * upgrade. Such a node lists the keys of {@link #SLOTS_LISTED_TOGETHER} slots at once, and serves the scan's
-     * following pages from that list.
+     * <p>Keys are listed in advance only if a node of the previous release answers the scan, which can happen during a
+     * rolling upgrade. Such a node lists the keys of {@link #SLOTS_LISTED_TOGETHER} slots at once, and serves the
+     * scan's following pages from that list.
      */
     static int nextRelistableSlot(int slot) {
         return (slot / SLOTS_LISTED_TOGETHER + 1) * SLOTS_LISTED_TOGETHER;

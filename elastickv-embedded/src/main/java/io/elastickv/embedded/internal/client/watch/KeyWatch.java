@@ -157,9 +157,9 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
     /**
      * Returns a watch that does not wait for an unavailable cluster when a subscriber starts.
      *
-     * <p>If this node knows a leader for every shard of the watched keys, the result is this watch. Otherwise the
-     * result is a watch that first delivers a RESET event. Once the cluster is available, that watch delivers the
-     * current values of the watched keys.
+     * <p>If this node knows a leader for every shard of the watched keys, no waiting is needed, and this watch is
+     * returned unchanged. Otherwise the result is {@link #withState()}: a watch that first delivers a RESET event, and
+     * delivers the current values of the watched keys once the cluster is available.
      */
     public Watch<K, V> withoutWaitingForCluster() {
         return polls.isServing(keys) ? this : withState();

@@ -12,8 +12,8 @@ import java.util.Set;
 /**
  * Tracks the progress of a watch's reset, in which the subscriber receives all current entries of the watch.
  *
- * <p>The current entries are sent to the subscriber in steps, each of which covers a range of slots. Changes that
- * happen meanwhile must be sent too, but a shard retains changes only for a limited time.
+ * <p>The subscriber receives the current entries in steps, each of which covers a range of slots. The subscriber must
+ * also receive the changes that happen during these steps.
  *
  * <p>A shard retains changes only for a limited time. If the subscriber received all current entries before any
  * changes, a shard might drop the changes in the meantime. As soon as the entries of one slot range have been sent, the
@@ -34,9 +34,9 @@ final class StateProgress {
      * The minimum number of bytes in one step. A watch sends the current entries to its subscriber in steps, each of
      * which covers a range of slots.
      *
-     * <p>While a watch sends one step (a portion of the current entries), new writes continue. The shard must keep
-     * those changes in its history, because the subscriber needs them next. A step should therefore have fewer bytes
-     * than the history can hold.
+     * <p>Writes continue while the watch sends a step. The shard must keep the resulting changes in its limited history
+     * until the subscriber has received the step and can fetch them. The larger the step, the more changes accumulate.
+     * A step should therefore have fewer bytes than the history can hold.
      */
     private static final long STEP_BYTES = 256 << 10;
 

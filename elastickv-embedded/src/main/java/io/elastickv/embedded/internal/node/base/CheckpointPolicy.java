@@ -11,8 +11,8 @@ package io.elastickv.embedded.internal.node.base;
  * @param stateRatio the amount of log that makes a checkpoint due, as a multiple of the size of the group's state
  * @param logLimitBytes the size limit of the node's log, which all Raft groups share. When the log exceeds the limit,
  *     every group with entries in the oldest part of the log writes a checkpoint, even if no checkpoint is due. The
- *     effective limit can be higher than this value: it is at least {@code retained * stateRatio} times the total size
- *     of the groups' states.
+ *     limit is raised if the groups' states are large: it is at least their total size multiplied by the parameters
+ *     {@code stateRatio} and {@code retained}.
  * @param retained the number of checkpoints that a group keeps; the log reaches back to the oldest of them
  */
 public record CheckpointPolicy(long minimumBytes, double stateRatio, long logLimitBytes, int retained) {

@@ -36,8 +36,8 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>a group for which a checkpoint was requested;
  *   <li>if the node's log is too large, a group whose entries keep the oldest log file from being freed;
- *   <li>the group whose log has grown the most relative to the size of its state. A group that needs a checkpoint only
- *       to free the disk space of deleted data has the same priority (see {@link SpaceReclaimer}).
+ *   <li>the group whose log has grown the most relative to the size of its state, or a group that needs a checkpoint
+ *       only to free the disk space of deleted data (see {@link SpaceReclaimer}).
  * </ol>
  *
  * <p>{@link #poll} must be called about every 100 ms, by one thread at a time. Any thread may call {@link #request}.

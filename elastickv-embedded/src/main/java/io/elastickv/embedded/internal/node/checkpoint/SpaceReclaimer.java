@@ -18,8 +18,8 @@ import java.util.Map;
  *
  * <ul>
  *   <li>The replica's data has shrunk ({@link ShrinkDetector}).
- *   <li>The log that the node's replicas share is too large and nearly idle ({@link IdleLogDetector}), and this replica
- *       still has entries in the log files that should be freed.
+ *   <li>The node's shared log is too large and nearly idle ({@link IdleLogDetector}), and this replica's entries keep
+ *       the log from shrinking.
  * </ul>
  *
  * <p>A replica reclaims disk space up to a fixed log index, called the <em>target</em>. The target is the last entry
@@ -29,8 +29,9 @@ import java.util.Map;
  * <p>A replica normally keeps two checkpoints and the log after the older one, in case the newer one is damaged. Both
  * checkpoints may contain deleted data, so freeing the space takes two new checkpoints.
  *
- * <p>A replica that receives no writes cannot write two different new checkpoints. A checkpoint is identified by the
- * index of the last applied log entry, and without writes that index stays the same.
+ * <p>An idle replica cannot simply write these two checkpoints. A checkpoint is identified by the index of the last
+ * applied log entry. Without writes, that index stays the same, so the second checkpoint would be the same as the
+ * first.
  *
  * <p>How an idle replica frees disk space depends on its Raft group:
  *

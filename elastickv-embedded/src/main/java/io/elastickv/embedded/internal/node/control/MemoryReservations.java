@@ -162,8 +162,8 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
     }
 
     /**
-     * Returns a report of this node's free memory and of the sizes of the node's replicas. Each call takes a new
-     * measurement. Should be called about once a second.
+     * Measures this node's free memory and the sizes of the node's replicas, and returns a report. Call this method
+     * about once a second.
      */
     public synchronized MemoryReport report() {
         MemoryRoom left = unreserved();

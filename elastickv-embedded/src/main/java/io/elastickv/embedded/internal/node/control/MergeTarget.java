@@ -128,9 +128,10 @@ final class MergeTarget {
             return part.number() < copy.parts() ? Answer.done(PART_ARRIVED) : null;
         }
         if (ChunkSender.termOf(copy.id().attempt()) == ChunkSender.termOf(id.attempt())) {
-            // The unfinished copy of the slots and the new attempt to copy them have the same Raft term. Both therefore
-            // come from the same leader of the source shard, which has given up and started again. The slots may
-            // already be unavailable, and would stay so until their data arrives, so accept the new attempt at once.
+            // The source shard's leader has given up its earlier attempt to copy the slots and has started again. Both
+            // attempts have the same Raft term, so they must come from the same leader. Accept the new attempt at once,
+            // because the slots may already be unavailable and cannot serve requests again until their data has
+            // arrived.
             return null;
         }
         // The source shard has a new leader that wants to restart the copy, but the former leader may still be sending.

@@ -68,9 +68,9 @@ final class OrphanReplicas {
     }
 
     /**
-     * Records that the Raft group has committed a change that marks the leftover replica on {@code node} as removed.
-     * Until the node has deleted the replica, the node may keep reporting that the replica exists. {@link #isLasting}
-     * returns false for those reports, so that the replica is not marked a second time.
+     * Records that the Raft group has committed the removal of the orphan on {@code node}. The node may keep reporting
+     * the orphan until the node has deleted that replica. {@link #isLasting} returns false for those reports, so that
+     * the caller does not request the removal a second time.
      */
     void told(int shard, String node) {
         sightings.computeIfPresent(

@@ -91,9 +91,8 @@ public final class Abandonment {
      * Starts sending periodic notices to the connected nodes. Each notice lists the clusters that this node has left
      * because they were founded by mistake. A recipient that is still in a listed cluster leaves that cluster too.
      *
-     * <p>This node announces the clusters that it has left only while it belongs to no cluster. After joining a cluster
-     * again, this node refuses connections from members of the abandoned clusters. {@link OtherClusters} then tells
-     * those members to leave.
+     * <p>This node sends the notices only until it joins a cluster again. From then on, this node refuses connections
+     * from members of the abandoned clusters, and {@link OtherClusters} tells those members to leave.
      */
     public void begin() {
         List<String> left = directory == null ? List.of() : directory.leftClusters();

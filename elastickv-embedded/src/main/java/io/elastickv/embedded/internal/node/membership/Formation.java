@@ -107,17 +107,17 @@ final class Formation {
     private final Map<String, String> rejections = new TreeMap<>();
 
     /**
-     * The addresses of the nodes, seeds or not, whose cluster remembers this node. A cluster remembers this node in two
-     * cases: it has removed this node, or it still lists this node but with a different data directory.
+     * The addresses of nodes that belong to a cluster of which this node is or was a member. These nodes need not be
+     * seeds. Their cluster has either removed this node, or still lists this node with a different data directory.
      */
     private final Set<String> remembering = new TreeSet<>();
 
     private @Nullable String disagreement;
     private int polls;
     /**
-     * The callers that have answered this node's request for a description of themselves (a hello). A caller is a node
-     * outside the seed list that has contacted this node. This node sends the request to every caller. The callers that
-     * have not answered yet are in {@code pendingCallers}.
+     * The callers that have sent this node their description (a hello). A caller is a node outside the seed list that
+     * has contacted this node. This node asks every caller for a hello, and keeps the callers that have not answered
+     * yet in {@code pendingCallers}.
      */
     private final Set<PeerAddress> answeredCallers = new HashSet<>();
 
@@ -211,8 +211,8 @@ final class Formation {
      *
      * <ul>
      *   <li>This node currently offers to form a new cluster.
-     *   <li>The receiver belongs to a cluster of which this node is or was a member. Only a truthful description of
-     *       this node tells the receiver that this node has a new data directory.
+     *   <li>The receiver belongs to a cluster of which this node is or was a member. The receiver needs the true
+     *       description to learn that this node has a new data directory.
      * </ul>
      *
      * <p>In all other cases, the hello pretends that this node stores no data, so that the receiver does not form a

@@ -62,9 +62,10 @@ final class Greeting {
      * Records that this node is joining a cluster. From then on, the node's {@link Hello} messages state that the node
      * stores data.
      *
-     * <p>A node that is in no cluster may claim to store no data, so that other nodes do not form a cluster with it. A
-     * joining node must not make that claim. The nodes that it contacts may still be forming their cluster, and may
-     * need the joining node as a member. The claim would keep them waiting.
+     * <p>Until a node belongs to a cluster or offers to form one, its hello messages normally pretend that the node
+     * stores no data. This keeps other nodes from forming a cluster with the node. A joining node must stop pretending,
+     * because the nodes that it contacts may still be forming their cluster. If they need the joining node as a member,
+     * they would otherwise keep waiting.
      */
     void joins() {
         joins = true;

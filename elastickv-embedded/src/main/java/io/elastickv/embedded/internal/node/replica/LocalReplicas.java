@@ -118,9 +118,9 @@ public final class LocalReplicas {
      * Recovers the replicas in the data directory, but does not start them. Blocks until the states of all replicas
      * have been read.
      *
-     * <p>If the data directory has never been part of the cluster, this method first saves this node's replica list.
-     * The list names the replicas that {@code layout} assigns to this node. The caller must then save {@code layout}
-     * itself, after this method returns.
+     * <p>If the data directory is new to the cluster, this method saves the list of the replicas that {@code layout}
+     * assigns to this node. The caller must save {@code layout} only after this method has returned, because a
+     * directory with a layout but no replica list is rejected.
      *
      * @param known whether this data directory has been part of the cluster before, and therefore already contained
      *     {@code layout}
@@ -215,8 +215,9 @@ public final class LocalReplicas {
     }
 
     /**
-     * Requests a checkpoint of each replica that a split has just created. Once the checkpoint exists, notifies the
-     * parent shard that its log is no longer needed to recover that replica. Must be called a few times a second.
+     * Requests a checkpoint of each replica that a split has just created. Once the checkpoint exists, this method
+     * tells the parent shard that the new replica can recover without the parent's log. Call this method a few times a
+     * second.
      */
     public synchronized void checkChildren() {
         children.checkChildren();

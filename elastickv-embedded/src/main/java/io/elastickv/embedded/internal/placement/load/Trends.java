@@ -36,9 +36,9 @@ final class Trends {
     /**
      * A stopped load counts as resumed once the latest measured rate reaches this fraction of the moving average.
      *
-     * <p>A shard without load can seem to run at half of its average rate, because a report can contain a measurement
-     * that is half a second old. The threshold must therefore be above 0.5, or such a shard's load would wrongly count
-     * as resumed.
+     * <p>The threshold must be above 0.5, or a shard without load could wrongly count as resumed. A report can contain
+     * a moving average that is half a second old, and has therefore fallen less than expected. The rate computed from
+     * such a report can be half of the average although the shard is idle.
      */
     private static final double RESUMED_FROM = 0.75;
 

@@ -20,9 +20,9 @@ import java.util.List;
  * <p>In an idle cluster, there is no load to balance. The rule then evens out the number of shards that each node
  * leads.
  *
- * <p>If the cluster has load but no node needs to shed any (see {@link Shortage}), this rule does not even out the
- * leaders' load. Instead, the rule's second stage only gives more leaderships to nodes that lead far fewer slots than
- * average, such as new nodes.
+ * <p>If the cluster has load but no node needs to give load away (see {@link Shortage}), the second stage does not even
+ * out the load from leading shards. That stage then only transfers leaderships to nodes that are the leader for far
+ * fewer slots than average, such as new nodes.
  *
  * <p>Leaderships cannot move in a cycle while the shards' loads are constant. A transfer is planned only if both nodes
  * end up with clearly less load than the busier node had before. Every transfer therefore lowers the sum of the squares

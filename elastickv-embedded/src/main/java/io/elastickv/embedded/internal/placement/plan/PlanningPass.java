@@ -197,9 +197,9 @@ final class PlanningPass {
      * Returns whether both nodes' total loads stay close to the mean if a leadership moves from {@code from} to
      * {@code to}.
      *
-     * <p>A node's total load is its work as a leader plus its work as a replica. Moving a leadership can make the
-     * nodes' leader work more even, but their total loads uneven. The planner would then immediately move the
-     * leadership back.
+     * <p>This check keeps a leadership from moving back and forth. A node's total load is its work as a leader plus its
+     * work as a replica. A transfer that evens out only the leader work can make the total loads uneven, and the
+     * planner would then immediately reverse the transfer.
      *
      * <p>The result is always false if either node has run out of CPU capacity. A leadership transfer costs throughput
      * on such a node, so the decision is left to {@link SpreadRule}, which handles overloaded nodes.

@@ -88,19 +88,20 @@ final class ReplicaBalance {
      * Returns how far a node's replica count may deviate from the mean without triggering a move.
      *
      * <p>{@code difference} is how many replicas above or below the mean a node may be, according to the balancing
-     * threshold. This method raises a small value, so that a deviation of one replica is always allowed. For example,
-     * 0.3 becomes 1.3.
+     * threshold. This method widens a small value by adding 1, so that a deviation of one replica is always allowed.
+     * For example, 0.3 becomes 1.3.
      *
-     * <p>Widening stops at 2, so 1.5 becomes 2 and 3 stays 3. With more widening, a node without any replicas could
-     * count as balanced and never receive a replica.
+     * <p>The method never raises a value above 2: 1.5 becomes 2, and 3 stays 3. With a larger tolerance, a node without
+     * any replicas could count as balanced and never receive a replica.
      */
     private static double tolerated(double difference) {
         return Math.max(difference, Math.min(difference + 1, 2));
     }
 
     /**
-     * Returns whether the next passes may spread a saturated node's load, which needs the nodes that a move would keep
-     * busy. A node without any replica does not wait, because a bursty load may never settle.
+     * Returns whether replica moves must wait because the planner may soon spread a saturated node's load. A move would
+     * occupy nodes that the spreading needs. Moves do not wait if an eligible node has no replica at all, because a
+     * bursty load may never settle and that node would stay empty.
      */
     private boolean awaitsSpreading() {
         boolean saturated = false;

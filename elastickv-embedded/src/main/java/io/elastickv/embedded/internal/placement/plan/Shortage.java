@@ -21,8 +21,8 @@ package io.elastickv.embedded.internal.placement.plan;
  * involved in the current redistribution of load (see {@link SpreadingNodes}). The planner expects that node to cope
  * with more load by processing requests in larger batches.
  *
- * <p>If a node's CPU is busy although the node has far less than the mean load, other work must be using that CPU.
- * Processing requests in larger batches would not help, so the node does not count as having spare capacity.
+ * <p>This exception does not cover a busy node that has far less than the mean load. Other work must be using that
+ * node's CPU, so larger batches would not help. The node does not count as having spare capacity.
  *
  * <p>If a node's load report does not include the CPU utilization, the planner judges the node only by its share of the
  * cluster's total load. That share alone decides whether the planner may move load away from the node or to the node.
@@ -31,9 +31,9 @@ package io.elastickv.embedded.internal.placement.plan;
  * count as having spare capacity. Reports are missing shortly after a placement driver has started, because the nodes'
  * first reports arrive at different times.
  *
- * <p>If every shard's load is roughly proportional to its number of slots, the nodes' loads differ only because some
- * nodes have more slots than others. In that case, the planner ignores CPU capacity. It gives every node, including a
- * new node, a fair share of the load, even if no node is short of CPU.
+ * <p>The planner ignores CPU capacity if every shard's load is roughly proportional to the shard's number of slots. The
+ * nodes' loads then differ only because some nodes have more slots than others. The planner gives every node, including
+ * a new node, a fair share of the load, even if no node is short of CPU.
  */
 final class Shortage {
 
@@ -51,9 +51,10 @@ final class Shortage {
     private static final double LEAST_ELASTIC = 0.4;
 
     /**
-     * The load counts as evenly spread over the slots only if no shard has more than {@code 1 / LEAST_PARTS} of the
-     * total load. A cluster with fewer than {@code LEAST_PARTS} active nodes divides by its number of active nodes
-     * instead. If only a few shards carry the load, their totals say too little about the individual slots.
+     * The minimum number of shards that must share the load before the load counts as evenly spread over the slots. No
+     * shard may have more than {@code 1 / LEAST_PARTS} of the total load, because the totals of only a few shards say
+     * too little about the individual slots. If the cluster has fewer active nodes than this number, the number of
+     * active nodes is used instead.
      */
     private static final int LEAST_PARTS = 4;
 
@@ -75,9 +76,9 @@ final class Shortage {
             use[n] = loads.useOf(nodes.name(n));
             busiest = nodes.load[n] > mean && use[n] > busiest ? use[n] : busiest;
         }
-        // "roomy" is the highest CPU utilization at which a node may take load, and is clearly below the busiest node's
-        // utilization. Nodes that share a resource with the busiest node measure nearly the same utilization, so the
-        // gap keeps them from taking load. The busiest node is chosen among the nodes above the mean load, because only
+        // A node may take load only if its CPU utilization is at most "roomy", which is clearly below the busiest
+        // node's utilization. This gap excludes nodes that share a resource with the busiest node, because such nodes
+        // measure nearly the same utilization. Only a node above the mean load can count as the busiest, because only
         // those nodes give up load.
         double roomy = Math.max(balance.room(), busiest - (scarce - balance.room()));
         int open = 0;
@@ -93,9 +94,9 @@ final class Shortage {
             // A node that is short of CPU capacity needs to shed load only if it carries more than the mean load. If
             // the node carries less, something else is using its CPU, and moving load would not help.
             //
-            // If a node's CPU utilization is unknown, the node may shed load even if it carries less than the mean: its
-            // threshold is well below the mean load. The planner then keeps balancing by load, and can correct even
-            // small differences in the work that nodes do as shard leaders.
+            // A node whose CPU utilization is unknown may give load away as soon as its load exceeds mean /
+            // balance.start(), which is well below the mean. This low threshold keeps the planner balancing by load, so
+            // that the planner can correct even small differences in the work that nodes do as shard leaders.
             none &= !reason[n] || nodes.load[n] <= (use[n] >= scarce ? mean : mean / balance.start());
         }
         nowhere = none;

@@ -41,8 +41,9 @@ final class SpreadRule {
      * delayed if it cannot start yet, because of a limit on moves or on transfers per minute. In a large cluster,
      * planning thousands of delayed operations would take seconds.
      *
-     * <p>One run of the planner may plan 64 moves and transfers that cannot start yet. After that, each further
-     * operation that cannot start ends the planning for the node that the operation would relieve.
+     * <p>The planner takes load off one node at a time, always choosing the most loaded node. Once a run has planned 64
+     * delayed operations, the planner stops working on a node as soon as it plans another delayed operation for that
+     * node.
      */
     private static final int MOST_DELAYED = 64;
 

@@ -128,10 +128,10 @@ final class AppendWindow {
         if (allArrived()) {
             retryAtNanos = nowNanos + retryDelayNanos;
         } else if (viaBulk != bulk) {
-            // Earlier requests are still in flight on the other connection, so this request must wait, or it could
-            // overtake them. If this request is large, all sending stops until the earlier requests have arrived. If
-            // this request is small, it is simply tried again later. By then, new entries may have made it large enough
-            // for the bulk connection, where it need not wait.
+            // This request must wait, or it could overtake the requests that are still in flight on the other
+            // connection. A large request stops all sending until those small requests have arrived. A small request
+            // that waits behind large requests is simply tried again later. By then, new entries may have made it large
+            // enough to follow them on the bulk connection without waiting.
             draining = viaBulk;
             return false;
         }

@@ -27,9 +27,9 @@ import java.util.List;
  *   <li>A majority votes for the candidate, and none of these voters reports lost entries of term 4 or later. The
  *       candidate then has every committed entry of term 4, because otherwise at least one of these voters would have
  *       refused its vote.
- *   <li>Too few voters are unaffected to form a majority, because the rest report that they may have lost entries of
- *       term 4 or later. For example, two of three voters report such a loss. Waiting for an unaffected majority is
- *       pointless, so any majority of votes elects the candidate. Entries that the candidate lacks are lost.
+ *   <li>So many voters report a possible loss of entries of term 4 or later that the remaining voters cannot form a
+ *       majority. For example, two of three voters report such a loss. Winning in the first way is then impossible, so
+ *       any majority of votes elects the candidate. Entries that the candidate lacks are lost.
  * </ul>
  *
  * <p>A voter may have lost log entries. The loss does not affect the election if the candidate's last entry has a later

@@ -198,9 +198,9 @@ final class CoreState {
      *   <li>An operator has accepted data loss on this member.
      * </ul>
      *
-     * <p>If this member knows of no data loss and no operator has accepted a loss on it, a leader that lacks committed
-     * entries may indicate a serious fault. The method then returns a plain {@link IllegalStateException}, and this
-     * member must keep its data.
+     * <p>In all other cases, the leader's missing entries may indicate a serious fault, so this member must keep its
+     * data. The method then returns an ordinary {@link IllegalStateException} instead of a
+     * {@code HistoryReplacedException}.
      */
     IllegalStateException contradicted(String what) {
         if (loss.isLost() || loss.accepted()) {

@@ -77,7 +77,7 @@ final class Elections {
      *
      * <ul>
      *   <li>The member is a voter, or is a former voter whose removal may still be uncommitted. As a last resort, a
-     *       learner (a non-voting member) also meets this condition if it has known no leader for a long time.
+     *       learner (a non-voting member) may also be elected, but only after a long time without a known leader.
      *   <li>The member's state machine reflects all entries that compaction has removed from its log.
      *   <li>The member is allowed to vote ({@link #mayVote}). A possible loss of log entries normally rules this out.
      * </ul>
@@ -111,13 +111,13 @@ final class Elections {
      *   <li>Another member, C, campaigns and needs the learner's vote, because C's log contains an entry that promotes
      *       the learner to a voter. The learner's own log lacks that entry, so the learner does not know of its
      *       promotion.
-     *   <li>The learner refuses to vote for candidate C, because the learner's log is longer than C's log. The group
-     *       then has no leader until the learner itself campaigns.
+     *   <li>The learner refuses to vote for C, because the learner's log is more up to date than C's log. C cannot win
+     *       without that vote, so the group has no leader until the learner itself campaigns.
      * </ol>
      *
-     * <p>A campaigning learner (a non-voting member) does not count its own vote. The learner needs the votes of a
-     * majority of the voters in the learner's configuration. Raft requires nothing more (Ongaro, 4.2.2). After winning,
-     * the learner commits the entries in its log and then transfers the leadership to a voter.
+     * <p>A campaigning learner does not count its own vote, and needs the votes of a majority of the voters in its
+     * configuration. Raft does not require the candidate itself to be a voter (Ongaro, 4.2.2). After winning, the
+     * learner commits the entries in its log and then transfers the leadership to a voter.
      */
     private boolean isLastResort() {
         return quietTimeouts > LEARNER_CAMPAIGN_TIMEOUTS && s.members.self() >= 0;

@@ -262,9 +262,9 @@ final class Follower {
     }
 
     /**
-     * Records that a snapshot was installed. If this member knows a leader and has no lost entries to recover, the
-     * member also acknowledges the snapshot's entries. The member then assumes that those entries match the leader's
-     * log.
+     * Records that a snapshot was installed. The member also acknowledges the snapshot's entries, on the assumption
+     * that they match the leader's log. The member skips the acknowledgement if it knows no leader, or if it may have
+     * lost log entries and has not recovered them yet.
      *
      * <p>This member may install a snapshot from a new leader, but send the acknowledgement to an old leader. The old
      * leader may have different entries at the same indexes. Even so, the old leader cannot commit those entries,

@@ -360,10 +360,10 @@ final class Leader {
     }
 
     void buildMessages() {
-        // Answer the followers' ReadIndex requests for which the follower and this leader already form a majority.
-        // These requests need no further confirmation. Each answer carries the wall-clock time, which decides whether a
-        // key has expired, so the clock must be read after the request has arrived. On arrival, s.wallMillis may still
-        // hold an earlier reading, so the answers are not built until now.
+        // Answer a follower's ReadIndex request without a confirmation round if that follower and this leader already
+        // form a majority. The answer carries the wall-clock time, which decides whether a key has expired. That time
+        // must be read after the request has arrived. The answer is built here and not on arrival, because on arrival
+        // s.wallMillis may still hold an earlier reading.
         s.reads.answerConfirmed(s.election.term(), s.commitIndex, s.wallMillis, s.out);
         // The set of voters has changed. The confirmations already received for the pending reads (ReadIndex) may now
         // be a majority.

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>The leader starts a leadership transfer. The leader gives up its lease before the transfer, so it no longer
  *       needs the promise.
- *   <li>The follower gives a new promise to a newer leader. The old promise is no longer needed, because the newer
- *       leader could be elected only after the old leader's lease had ended.
+ *   <li>The follower makes a new promise to the leader of a later term. The promise to the old leader is then no longer
+ *       needed, because the new leader could be elected only after the old leader's lease had ended.
  * </ul>
  *
  * <p>A follower's promise not to vote is not stored on disk, so a restart erases the promise. If a restarted member may

@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Each recovery request carries a unique number, which the leader repeats in its response. The member therefore
  * cannot mistake a response from before the loss for the response to its current request.
  *
- * <p>A member that is still recovering lost log entries already acknowledges the entries that it receives.
- * Acknowledging is safe, because losing log entries never affects the member's stored term and vote.
+ * <p>A member acknowledges the entries that it receives even before its recovery is complete. Acknowledging is safe,
+ * because a log loss never affects the member's stored term and vote. The member therefore still rejects entries from
+ * the leaders of earlier terms.
  *
  * <p>A member recovers its lost log entries by catching up with the current leader. The leader still has every entry
  * that the member acknowledged to this leader. A lost entry from an earlier term may be missing from the leader's log.
@@ -69,9 +70,9 @@ final class LogLossRecovery {
      *
      * <ul>
      *   <li>The leader needs time to search backward from the end of its log for a matching entry.
-     *   <li>The leader may have been replaced without knowing it. This member may already have a snapshot from the new
-     *       leader, and so find no entry in common with the old leader. The old leader steps down within one election
-     *       timeout, which ends the mismatch.
+     *   <li>The leader that this member follows may already have been replaced without knowing it. If this member has
+     *       installed a snapshot from the new leader, the member may have no entry in common with the old leader.
+     *       Waiting resolves this case, because the old leader steps down within one election timeout.
      * </ul>
      */
     private static final int VERIFICATION_TIMEOUTS = 3;

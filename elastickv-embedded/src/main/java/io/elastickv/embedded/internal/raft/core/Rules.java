@@ -38,10 +38,10 @@ class Rules {
      * Returns whether the leader may answer a follower's ReadIndex request without contacting the other followers. That
      * is allowed if the leader and this follower together form a majority.
      *
-     * <p>ReadIndex requires that a majority is still in the leader's term after a read has begun. The follower's
-     * request carries the term and is sent after the read has begun, so the request counts as one confirmation. The
-     * leader's response in the same term is a second confirmation. With three voters, for example, these two are a
-     * majority.
+     * <p>ReadIndex needs a majority to confirm the leader's term after the read has begun. The follower's ReadIndex
+     * request is the first confirmation, because the request carries the term and is sent after the read has begun. The
+     * leader's response in the same term is the second confirmation. With three voters, for example, two confirmations
+     * are a majority.
      */
     boolean confirmsItsOwnReads(boolean bothVote, int quorum) {
         return bothVote && quorum <= 2;

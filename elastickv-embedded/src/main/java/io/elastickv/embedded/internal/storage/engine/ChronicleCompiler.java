@@ -7,8 +7,8 @@ import net.openhft.compiler.CachedCompiler;
  * Without a compiler, {@code CompilerUtils} fails to initialize. Chronicle Map accesses that class even if there is
  * nothing to compile.
  *
- * <p>The replacement needs only the field {@link #CACHED_COMPILER}, because Chronicle Map reads nothing else.
- * {@link ChronicleClasses} defines a copy of {@code ChronicleCompiler} under the name that Chronicle looks up.
+ * <p>This class needs only the field {@link #CACHED_COMPILER}, because Chronicle Map reads nothing else from
+ * {@code CompilerUtils}. {@link ChronicleClasses} defines a copy of this class under the name that Chronicle looks up.
  */
 public final class ChronicleCompiler {
 

@@ -167,9 +167,9 @@ final class StoreUpkeep {
     }
 
     /**
-     * Frees the discarded slots when the store closes. If a snapshot still needs a discarded slot, the snapshot fails
-     * at its next read. If another store shares a discarded slot's bucket, that other store removes the slot's entries
-     * later.
+     * Frees the memory of the slots that the store no longer uses, when the store closes. A snapshot that still needs
+     * such a slot fails at its next read. If such a slot's entries lie in a bucket (a hash table) that another store
+     * also uses, the other store removes those entries later.
      */
     void freeDiscarded() {
         for (Slot slot = discardedSlots.poll(); slot != null; slot = discardedSlots.poll()) {

@@ -25,10 +25,10 @@ import java.util.stream.Stream;
  * two ways:
  *
  * <ul>
- *   <li>"batches": all records form one batch, as in a Raft group under load. The log and the plain loop then sync the
- *       same number of records at a time.
- *   <li>"singly": each record is its own batch, and is submitted as soon as an earlier record completes. The log must
- *       then group the records itself, and each sync covers the records that are waiting.
+ *   <li>In the mode "batches", all N records form one batch, as in a Raft group under load. Each sync of the log then
+ *       covers N records, just like each sync of the plain loop.
+ *   <li>In the mode "singly", each record is its own batch, and is submitted as soon as an earlier record completes.
+ *       The log must then group the records itself, and each sync covers the records that are waiting.
  * </ul>
  *
  * <p>The benchmark also discards old entries, so that log segments are freed and reused as in a real node. The log is
@@ -36,7 +36,7 @@ import java.util.stream.Stream;
  * load on the machine affects both equally. The reported ratio of their speeds is the median over these turns.
  *
  * <p>This is a program, not a test, and runs for about a minute. The first argument is the working directory. The
- * second is the number of turns (20 by default) for each number of records in flight.
+ * second argument is the number of quarter-second turns that are measured for each value of N (20 by default).
  */
 final class NodeLogBenchmark {
 
