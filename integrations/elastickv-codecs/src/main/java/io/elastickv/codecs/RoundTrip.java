@@ -172,10 +172,11 @@ final class RoundTrip {
         if (!copy.getClass().isInstance(original) || !visited.add(copy)) {
             return null;
         }
-        // The copy lacks all fields that are not JSON properties. The loss is harmless if those fields only cache
-        // results. If equals says that the original and the copy are equal, assume that the loss is harmless and
-        // compare only the properties. If every field is a property, skip the call to equals, because a generated
-        // equals overflows the stack on a cyclic object graph.
+        // JSON does not store fields that are not properties, so the deserialized copy lacks them. This loss is
+        // harmless if those fields only cache results. The check assumes so if equals finds the copy equal to the
+        // original, and then compares only the properties. Otherwise the check compares the other fields too. Call
+        // equals only if some field is not a property, because a generated equals overflows the stack on a cyclic
+        // object graph.
         boolean equal =
                 shape.overridesEquals() && !shape.states().stream().allMatch(State::property) && original.equals(copy);
         return compareFields(pair, original, copy, equal);

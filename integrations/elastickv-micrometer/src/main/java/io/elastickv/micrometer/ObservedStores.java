@@ -54,8 +54,9 @@ public final class ObservedStores {
      * Returns a view of a node whose store, maps and functions record an observation for each operation. Closing the
      * view closes the node.
      *
-     * <p>Create only one view of a node, and share the view. A view limits the tag {@code map} to 100 different map
-     * names. Each view counts separately, so two views could produce up to 200 names.
+     * <p>Call this method only once for a node, and share the returned object. The observations carry the map's name in
+     * the tag {@code map}, and each returned object limits that tag to 100 different names. Two objects count
+     * separately, and could therefore produce up to 200 names.
      *
      * @param node the node to observe
      * @param registry the registry that receives the observations

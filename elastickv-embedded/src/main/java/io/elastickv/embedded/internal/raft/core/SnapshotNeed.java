@@ -29,9 +29,10 @@ final class SnapshotNeed {
     }
 
     void required(long leastIndex) {
-        // Always use the index from the latest message. The required index can decrease, because the leader accepts an
-        // older snapshot when no new checkpoint can be written. A delayed message may set an outdated index, but the
-        // leader's next repetition of the message corrects it.
+        // leastIndex is the lowest log index that the requested snapshot must cover. Always use the value from the
+        // leader's latest message, even if the value is lower than before. The leader lowers the value when no new
+        // checkpoint can be written, so that an older snapshot can be used. A delayed message may set an outdated
+        // value, but the leader repeats the message, which corrects the value.
         leastOfLeader = leastIndex;
         s.workPending = true;
     }
