@@ -13,9 +13,13 @@ import io.elastickv.api.NodeInfo;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.history.HistoryRecorder;
 import io.elastickv.embedded.history.LinearizabilityChecker;
 import io.elastickv.embedded.history.Operation;
 import io.elastickv.embedded.history.Verdict;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.placement.driver.DriverSettings;
+import io.elastickv.embedded.internal.placement.plan.PlanSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,6 +32,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -98,9 +103,30 @@ final class ElasticityIT {
         return LocalCluster.builder().nodes(nodes).shards(shards).drivesPlacement();
     }
 
+    /** Returns settings with which a moved shard may get another leader after 3 s instead of 30 s. */
+    private static NodeConfig.Driving shortCooldown() {
+        PlanSettings usual = PlanSettings.DEFAULT;
+        PlanSettings planning = new PlanSettings(
+                usual.automation(),
+                usual.replicationFactor(),
+                usual.graceMillis(),
+                usual.costs(),
+                usual.budgets(),
+                new PlanSettings.Cooldowns(
+                        3_000,
+                        usual.cooldowns().smallMoveMillis(),
+                        usual.cooldowns().failureMillis()),
+                usual.balance(),
+                usual.splitting(),
+                usual.merging());
+        return new NodeConfig.Driving(true, DriverSettings.DEFAULT.with(planning), UnaryOperator.identity());
+    }
+
     @Test
     void aNodeJoinsIsFilledAndLeavesAgainUnderLoad() {
-        try (LocalCluster cluster = elastic(3, 6).startAndAwaitReady();
+        try (LocalCluster cluster = elastic(3, 6)
+                        .customize((i, builder) -> builder.driving(shortCooldown()))
+                        .startAndAwaitReady();
                 RegisterLoad load = new RegisterLoad(cluster::running, 21, 8, 10, Duration.ofMillis(2_500))) {
             ClusterView view = cluster.node(0).cluster();
             try (ElastickvNode fourth =
@@ -113,24 +139,32 @@ final class ElasticityIT {
                                 .allMatch(node -> node.cluster().nodes().stream()
                                         .filter(NodeInfo::member)
                                         .anyMatch(info -> info.name().equals("n9"))));
-                // If the load saturates the machine, the planner postpones further moves to n9.
+                await("a replica moves to n9 under load", () -> replicas(view).containsKey("n9"));
+                assertLinearizable(load, 21, 300);
+                // While nodes are saturated, the planner evens out only their loads. The numbers of replicas and
+                // leaders are certain to be evened out only after the load has stopped.
                 await(
-                        "replicas and leaders flow to n9: " + replicas(view),
-                        () -> replicas(view).getOrDefault("n9", 0) >= 2
+                        "n9 has its share of replicas and leaders",
+                        () -> replicas(view).getOrDefault("n9", 0) >= 3
                                 && leaders(view).getOrDefault("n9", 0) >= 1);
                 Bytes key = Bytes.utf8("through the new one");
                 fourth.store().put(key, key);
                 assertThat(cluster.store(2).get(key)).isPresent();
 
-                fourth.admin().drainNode("n9", PATIENCE);
-                await("n0 knows that n9 has no replicas", () -> !replicas(view).containsKey("n9"));
-                await(
-                        "n9 is forgotten",
-                        () -> view.nodes().stream()
-                                .noneMatch(info -> info.name().equals("n9") && info.member()));
+                try (RegisterLoad second = new RegisterLoad(
+                        cluster::running, 25, 8, 10, Duration.ofMillis(2_500), "", "s", new HistoryRecorder())) {
+                    fourth.admin().drainNode("n9", PATIENCE);
+                    await(
+                            "n0 knows that n9 has no replicas",
+                            () -> !replicas(view).containsKey("n9"));
+                    await(
+                            "n9 is forgotten",
+                            () -> view.nodes().stream()
+                                    .noneMatch(info -> info.name().equals("n9") && info.member()));
+                    assertLinearizable(second, 25, 300);
+                }
             }
             await("three replicas each", () -> fullyReplicated(view, 3));
-            assertLinearizable(load, 21, 300);
         }
         assertThatThrownBy(() -> join("n9", List.of("127.0.0.1:1")))
                 .isInstanceOf(IllegalStateException.class)
