@@ -63,20 +63,25 @@ public final class ShardWarmUp {
      * this process has already started a warm-up for the same storage engine, only {@code next} runs.
      */
     public static void runOnce(NodeConfig config, Executor executor, Runnable next) {
-        if (!STARTED.add(config.storage().engine())) {
+        if (STARTED.add(config.storage().engine())) {
+            runBefore(() -> rehearse(config), executor, next);
+        } else {
             next.run();
-            return;
         }
+    }
+
+    /** Runs {@code warmUp} on {@code executor}, and then runs {@code next}, even if the warm-up has failed. */
+    static void runBefore(Runnable warmUp, Executor executor, Runnable next) {
         try {
             executor.execute(() -> {
                 try {
-                    rehearse(config);
+                    warmUp.run();
                 } finally {
                     next.run();
                 }
             });
         } catch (RejectedExecutionException e) {
-            LOG.debug("node {} skips the warm-up because the node is closing", config.name(), e);
+            LOG.debug("the warm-up is skipped because the node is closing", e);
         }
     }
 

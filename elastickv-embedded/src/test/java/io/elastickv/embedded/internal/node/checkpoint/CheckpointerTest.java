@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -33,6 +34,7 @@ class CheckpointerTest {
     private final LocalCluster cluster =
             LocalCluster.builder().nodes(1).shards(2).requestTimeout(PATIENCE).startAndAwaitReady();
     private final BlockingQueue<Runnable> writes = new LinkedBlockingQueue<>();
+    private final AtomicInteger earlyPolls = new AtomicInteger();
     private long now;
     private long slept;
     private final DutyCycle pace = new DutyCycle(() -> now, nanos -> slept += nanos);
@@ -53,7 +55,7 @@ class CheckpointerTest {
                 CheckpointPolicy.DEFAULT,
                 pace,
                 writes::add,
-                () -> {},
+                earlyPolls::incrementAndGet,
                 System::nanoTime);
     }
 
@@ -116,6 +118,18 @@ class CheckpointerTest {
         checkpointer.poll();
         assertThat(pauses()).as("of the next one").isEqualTo(3);
         assertThat(writes).as("it was not asked for twice").isEmpty();
+    }
+
+    @Test
+    void onlyTheFirstWaitingCallerOfAGroupCausesAnEarlyPoll() {
+        checkpointer.requestUnhurried(0);
+        assertThat(earlyPolls).hasValue(0);
+        checkpointer.request(0);
+        assertThat(earlyPolls).hasValue(1);
+        checkpointer.request(0);
+        assertThat(earlyPolls).hasValue(1);
+        checkpointer.request(1);
+        assertThat(earlyPolls).hasValue(2);
     }
 
     @Test

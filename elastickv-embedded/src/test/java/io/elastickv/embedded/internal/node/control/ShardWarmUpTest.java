@@ -1,11 +1,15 @@
 package io.elastickv.embedded.internal.node.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeConfigs;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -21,5 +25,21 @@ class ShardWarmUpTest {
     void theWarmUpReadsEveryKeyThatItHasWritten(StorageEngine storage, @TempDir Path directory) {
         NodeConfig config = NodeConfigs.of("n1", directory, storage);
         assertThat(ShardWarmUp.rehearse(config)).isEqualTo(1_500);
+    }
+
+    @Test
+    void theJoinWaitsForTheWarmUpAndFollowsEvenIfTheWarmUpFails() {
+        List<Runnable> queued = new ArrayList<>();
+        List<String> events = new ArrayList<>();
+        Runnable failing = () -> {
+            events.add("warm-up");
+            throw new OutOfMemoryError("no room for the scratch shard");
+        };
+
+        ShardWarmUp.runBefore(failing, queued::add, () -> events.add("join"));
+        assertThat(events).isEmpty();
+
+        assertThatThrownBy(queued.get(0)::run).isInstanceOf(OutOfMemoryError.class);
+        assertThat(events).containsExactly("warm-up", "join");
     }
 }
