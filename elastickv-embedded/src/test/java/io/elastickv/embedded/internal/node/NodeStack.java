@@ -555,7 +555,7 @@ public final class NodeStack {
 
     /** Returns the actions available to a placement driver on this node. */
     public Actions actions() {
-        return host.actions(new ClusterActions(this::route, control, shard -> List.of(), waiting));
+        return host.actions(new ClusterActions(this::route, control, shard -> List.of(), version, waiting));
     }
 
     private @Nullable ShardRoute route(int shard) {

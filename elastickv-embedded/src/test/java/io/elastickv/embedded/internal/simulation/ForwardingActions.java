@@ -22,8 +22,8 @@ class ForwardingActions implements Actions {
     }
 
     @Override
-    public Answer removeReplica(int shard, String node) {
-        return real.removeReplica(shard, node);
+    public Answer removeReplica(int shard, String node, int leastVoters) {
+        return real.removeReplica(shard, node, leastVoters);
     }
 
     @Override

@@ -235,8 +235,12 @@ final class ChangePlanner {
         return observations.make(node);
     }
 
-    /** Returns the next step towards removing the replica on {@code node}. */
-    static Step remove(LeaderView observations, String node) {
+    /**
+     * Returns the next step towards removing the replica on {@code node}.
+     *
+     * @param leastVoters the number of nodes that must still have a voter after a voter has been removed
+     */
+    static Step remove(LeaderView observations, String node, int leastVoters) {
         Configuration configuration = observations.configuration();
         String voter = observations.memberOn(node, configuration.voters(), true);
         if (voter == null) {
@@ -260,6 +264,16 @@ final class ChangePlanner {
             return new Answer(false, false, "another membership change is being committed");
         }
         Configuration without = configuration.without(member);
+        int remaining = ShardMembers.nodes(without).size();
+        if (configuration.isVoter(member) && remaining < leastVoters) {
+            // Learners are promoted once they have caught up, so the removal may become possible.
+            boolean impossible = remaining + without.learners().size() < leastVoters;
+            return new Answer(
+                    false,
+                    impossible,
+                    "the replica on node " + node + " is still needed, because only " + remaining + " of " + leastVoters
+                            + " replicas would remain");
+        }
         long able = without.voters().stream().filter(observations::canVote).count();
         if (configuration.isVoter(member) && able < without.voters().size() / 2 + 1) {
             return new Answer(

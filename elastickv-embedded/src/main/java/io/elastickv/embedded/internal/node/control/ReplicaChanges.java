@@ -176,7 +176,7 @@ public final class ReplicaChanges {
             ChangePlanner.LeaderView observations = observations(host);
             ChangePlanner.Step step = request.add()
                     ? ChangePlanner.add(observations, request.node())
-                    : ChangePlanner.remove(observations, request.node());
+                    : ChangePlanner.remove(observations, request.node(), request.leastVoters());
             if (step instanceof ChangePlanner.Answer known) {
                 State state = known.done() ? State.DONE : known.impossible() ? State.REFUSED : State.LATER;
                 String progress = request.add() && !known.done() ? progressOf(host, request.node()) : "";

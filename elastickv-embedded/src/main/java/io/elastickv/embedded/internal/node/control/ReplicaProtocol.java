@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  *                          | split origin, empty for a shard that has existed since the cluster formed
  *                          | committed configuration, in the remaining bytes
  *   response             made u8 | the key of the node's replica, or the reason why there is no replica
- * change, to the leader  shard i32 | kind u8 (1 add, 2 remove) | node
+ * change, to the leader  shard i32 | kind u8 (1 add, 2 remove, 3 remove if enough voters remain) | node
+ *                          | for kind 3, which needs cluster version 3: the number of voters that must remain u8
  *   response             state u8 | text
  * </pre>
  */
@@ -93,14 +94,25 @@ public final class ReplicaProtocol {
      * A request to add or remove a replica of a shard.
      *
      * @param add true to add a replica on {@code node}, false to remove the replica there
+     * @param leastVoters the leader refuses to remove a voter if fewer voters would remain. The value 0 sets no limit,
+     *     and is the only value that nodes can decode before cluster version 3.
      */
-    public record Change(int shard, boolean add, String node) {
+    public record Change(int shard, boolean add, String node, int leastVoters) {
+
+        /** Creates a request without a limit on the remaining voters. */
+        public Change(int shard, boolean add, String node) {
+            this(shard, add, node, 0);
+        }
 
         byte[] encode() {
             return ByteWriter.encode(out -> {
                 out.putInt(shard);
-                out.putByte(add ? 1 : 2);
+                boolean limited = !add && leastVoters > 0;
+                out.putByte(add ? 1 : limited ? 3 : 2);
                 out.putText(node);
+                if (limited) {
+                    out.putByte(leastVoters);
+                }
             });
         }
 
@@ -109,10 +121,15 @@ public final class ReplicaProtocol {
             return ByteReader.decode("message about replicas", buffer, in -> {
                 int shard = in.getInt();
                 int what = in.getByte();
-                if (what != 1 && what != 2) {
+                if (what < 1 || what > 3) {
                     throw new IllegalArgumentException("unknown kind of replica change: " + what);
                 }
-                return new Change(shard, what == 1, in.getText());
+                String node = in.getText();
+                int leastVoters = what == 3 ? in.getByte() : 0;
+                if (what == 3 && leastVoters < 1) {
+                    throw new IllegalArgumentException("invalid number of remaining voters: " + leastVoters);
+                }
+                return new Change(shard, what == 1, node, leastVoters);
             });
         }
     }

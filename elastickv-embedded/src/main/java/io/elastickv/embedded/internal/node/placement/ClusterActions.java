@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.placement;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.control.ControlProtocol;
 import io.elastickv.embedded.internal.node.control.OwnershipProtocol;
@@ -29,6 +30,7 @@ public final class ClusterActions implements Actions {
     private final IntFunction<@Nullable ShardRoute> routes;
     private final ControlProtocol control;
     private final IntFunction<List<String>> replicas;
+    private final ClusterVersion version;
     private final Waiting waiting;
 
     /**
@@ -41,10 +43,12 @@ public final class ClusterActions implements Actions {
             IntFunction<@Nullable ShardRoute> routes,
             ControlProtocol control,
             IntFunction<List<String>> replicas,
+            ClusterVersion version,
             Waiting waiting) {
         this.routes = routes;
         this.control = control;
         this.replicas = replicas;
+        this.version = version;
         this.waiting = waiting;
     }
 
@@ -81,8 +85,9 @@ public final class ClusterActions implements Actions {
     }
 
     @Override
-    public Answer removeReplica(int shard, String node) {
-        return change(shard, new ReplicaProtocol.Change(shard, false, node));
+    public Answer removeReplica(int shard, String node, int leastVoters) {
+        int limit = version.isAtLeast(ClusterVersion.THIRD) ? leastVoters : 0;
+        return change(shard, new ReplicaProtocol.Change(shard, false, node, limit));
     }
 
     private Answer change(int shard, ReplicaProtocol.Change change) {

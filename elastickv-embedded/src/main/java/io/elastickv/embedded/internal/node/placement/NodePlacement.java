@@ -109,7 +109,7 @@ public final class NodePlacement implements AutoCloseable {
                         .store()
                         .apply(new GroupCatalogStore(GroupCatalogStore.by(router), Waiting.REAL)),
                 observations,
-                new ClusterActions(router::route, control, observations::reachableReplicas, Waiting.REAL),
+                new ClusterActions(router::route, control, observations::reachableReplicas, version, Waiting.REAL),
                 new DecisionLog(self),
                 () -> CatalogState.initial(Objects.requireNonNull(membership.layout())),
                 config.driverSettings(),

@@ -24,8 +24,13 @@ public interface Actions {
      */
     Answer addReplica(int shard, String node);
 
-    /** Removes a voter or a learner. The answer is "done" when the node has no replica of the shard. */
-    Answer removeReplica(int shard, String node);
+    /**
+     * Removes a voter or a learner. The answer is "done" when the node has no replica of the shard.
+     *
+     * @param leastVoters the shard's leader refuses to remove a voter if fewer voters would remain. The limit has no
+     *     effect until cluster version 3 is active.
+     */
+    Answer removeReplica(int shard, String node, int leastVoters);
 
     /** Transfers the shard's leadership to the node. The answer is "done" when the node is the leader. */
     Answer transfer(int shard, String node);

@@ -15,6 +15,9 @@ import java.util.Map;
  * <p>A shard's leader reports that a move is complete directly to the placement driver. The shard's new list of
  * replicas reaches the driver separately, and may arrive later. With the old list, the planner would see four replicas
  * instead of three, and would remove a replica that the shard needs.
+ *
+ * <p>From cluster version 3 on, the shard's leader refuses such a removal. The correction then only avoids operations
+ * that would fail, and that would keep the planner away from the shard for a while.
  */
 final class RecentReplicaChanges {
 

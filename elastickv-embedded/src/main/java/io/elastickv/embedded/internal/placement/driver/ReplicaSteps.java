@@ -9,6 +9,8 @@ import io.elastickv.embedded.internal.placement.catalog.Phase;
 import io.elastickv.embedded.internal.placement.plan.Operation;
 import io.elastickv.embedded.internal.placement.plan.Operation.OfReplicas;
 import io.elastickv.embedded.internal.placement.plan.ReplicaState;
+import io.elastickv.embedded.internal.placement.plan.Rule;
+import java.util.Map;
 
 /**
  * The steps that add, remove, move and replace replicas. A new replica is always added before the old replica is
@@ -32,7 +34,7 @@ final class ReplicaSteps implements Steps {
         return switch (operation.at().phase()) {
             case ADD -> adds == null ? StepResult.STAY : add(operation, task, adds, context, attempt);
             case TAKE_BACK -> adds == null ? StepResult.STAY : rollBack(operation, task, adds, context, attempt);
-            default -> removes == null ? StepResult.STAY : remove(task, removes, context, attempt);
+            default -> removes == null ? StepResult.STAY : remove(operation, task, removes, context, attempt);
         };
     }
 
@@ -102,7 +104,7 @@ final class ReplicaSteps implements Steps {
             // than undoing it.
             return added(operation, task, context);
         }
-        Answer answer = attempt.recordAnswer(context.actions().removeReplica(task.shard(), node), context.now());
+        Answer answer = attempt.recordAnswer(context.actions().removeReplica(task.shard(), node, 0), context.now());
         String why = operation.at().note();
         return switch (answer.state()) {
             case DONE -> {
@@ -123,7 +125,8 @@ final class ReplicaSteps implements Steps {
         };
     }
 
-    private static StepResult remove(OfReplicas task, String node, DriverContext context, Attempt attempt) {
+    private static StepResult remove(
+            CatalogOperation operation, OfReplicas task, String node, DriverContext context, Attempt attempt) {
         String leader = context.leaderOf(task.shard());
         // Prefer the new replica as the next leader, unless its node is down or this step has stalled.
         boolean able = task.adds() != null
@@ -145,7 +148,9 @@ final class ReplicaSteps implements Steps {
             }
         }
         String successor = transferTarget != null ? transferTarget : added != null ? added : leader;
-        Answer answer = attempt.recordAnswer(context.actions().removeReplica(task.shard(), node), context.now());
+        int leastVoters = leastVoters(operation, task, context);
+        Answer answer =
+                attempt.recordAnswer(context.actions().removeReplica(task.shard(), node, leastVoters), context.now());
         return switch (answer.state()) {
             case DONE ->
                 StepResult.done("", edit -> {
@@ -159,6 +164,19 @@ final class ReplicaSteps implements Steps {
                 StepResult.failed(answer.text(), edit -> Steps.stampFailure(edit, task.shard(), context.now()));
             default -> StepResult.STAY;
         };
+    }
+
+    /**
+     * Returns how many voters the group must keep when the operation removes a voter. The planner may have worked from
+     * an outdated list of replicas, so the group's leader checks this number against the real configuration.
+     *
+     * <p>There is no limit if an operator requested the operation. There is also no limit for replacing a dead replica,
+     * because that must work even if the cluster has fewer nodes than the replication factor.
+     */
+    private static int leastVoters(CatalogOperation operation, OfReplicas task, DriverContext context) {
+        return Rule.isRule(operation.by()) && !(task instanceof Operation.ReplaceDeadReplica)
+                ? new Views(context, Map.of()).replicationFactor(task.shard())
+                : 0;
     }
 
     private static void stampMove(CatalogEdit edit, int group, long now) {

@@ -85,16 +85,24 @@ final class Views {
      * planner repair the group, but not move it to balance load.
      */
     CatalogView self() {
-        long staying = nodes.stream()
-                .filter(node -> node.lifecycle() == NodeState.Lifecycle.ACTIVE && !isLost(node))
-                .count();
         PlanSettings settings = settings();
         return new CatalogView(
                 nodes,
                 List.of(state(context.catalog().self())),
                 running(true),
-                settings.withReplicationFactor(Math.max(1, Catalog.replicas((int) staying)))
+                settings.withReplicationFactor(replicationFactor(Catalog.GROUP))
                         .with(settings.automation() == Automation.ALL ? Automation.REPAIRS : settings.automation()));
+    }
+
+    /** Returns the number of replicas that the Raft group should have. */
+    int replicationFactor(int group) {
+        if (group != Catalog.GROUP) {
+            return context.catalog().settings().replicationFactor();
+        }
+        long staying = nodes.stream()
+                .filter(node -> node.lifecycle() == NodeState.Lifecycle.ACTIVE && !isLost(node))
+                .count();
+        return Math.max(1, Catalog.replicas((int) staying));
     }
 
     /** Returns whether the node has been down long enough for its replicas to be replaced. */
@@ -120,7 +128,8 @@ final class Views {
 
     private ShardState state(CatalogShard shard) {
         ReplicaSet observed = context.members().get(shard.id());
-        ReplicaSet known = observed == null ? null : recentChanges.correct(shard, observed);
+        ReplicaSet known =
+                observed == null ? null : recentChanges.correct(shard, observed);
         return new ShardState(
                 shard.id(),
                 shard.epoch(),

@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.placement.plan;
 
+import java.util.Arrays;
+
 /**
  * The planner's rules. Each planned operation names the rule that proposed it. The package documentation gives the
  * order in which the rules are applied.
@@ -44,6 +46,11 @@ public enum Rule {
     /** Returns whether {@link Automation#REPAIRS} allows the operations of this rule. */
     public boolean isRepair() {
         return repair;
+    }
+
+    /** Returns whether {@code initiator} names a rule, which means that the planner proposed the operation. */
+    public static boolean isRule(String initiator) {
+        return Arrays.stream(values()).anyMatch(rule -> rule.name().equals(initiator));
     }
 
     /**

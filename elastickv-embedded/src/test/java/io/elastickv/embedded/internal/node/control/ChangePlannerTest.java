@@ -139,7 +139,7 @@ class ChangePlannerTest {
         committed = false;
         assertThat(repair(formed())).isEqualTo(new Rest());
         assertThat(ChangePlanner.add(sight(formed()), "n4")).isInstanceOf(Answer.class);
-        assertThat(ChangePlanner.remove(sight(formed()), "n3")).isInstanceOf(Answer.class);
+        assertThat(ChangePlanner.remove(sight(formed()), "n3", 0)).isInstanceOf(Answer.class);
     }
 
     @Test
@@ -166,38 +166,48 @@ class ChangePlannerTest {
 
     @Test
     void aReplicaIsRemoved() {
-        assertThat(ChangePlanner.remove(sight(formed()), "n3")).isEqualTo(new Change(new Remove("n3@c")));
-        assertThat(ChangePlanner.remove(sight(formed()), "n4"))
+        assertThat(ChangePlanner.remove(sight(formed()), "n3", 0)).isEqualTo(new Change(new Remove("n3@c")));
+        assertThat(ChangePlanner.remove(sight(formed()), "n4", 0))
                 .isEqualTo(new Answer(true, false, "there is no replica on node n4"));
-        assertThat(ChangePlanner.remove(sight(formed().withLearner("n4@d.1")), "n4"))
+        assertThat(ChangePlanner.remove(sight(formed().withLearner("n4@d.1")), "n4", 0))
                 .isEqualTo(new Change(new Remove("n4@d.1")));
-        assertThat(ChangePlanner.remove(sight(Configuration.of(List.of("n1@a")).withLearner("n4@d.1")), "n1"))
+        assertThat(ChangePlanner.remove(sight(Configuration.of(List.of("n1@a")).withLearner("n4@d.1")), "n1", 0))
                 .isEqualTo(new Answer(false, true, "the replica on node n1 is the last one"));
         lose("n3", "cc");
         Configuration both = formed().withLearner("n3@cc.1");
-        assertThat(ChangePlanner.remove(sight(both), "n3"))
+        assertThat(ChangePlanner.remove(sight(both), "n3", 0))
                 .as("the one that repair would put something in the place of")
                 .isEqualTo(new Change(new Remove("n3@c")));
-        assertThat(ChangePlanner.remove(sight(both.without("n3@c")), "n3"))
+        assertThat(ChangePlanner.remove(sight(both.without("n3@c")), "n3", 0))
                 .isEqualTo(new Change(new Remove("n3@cc.1")));
+    }
+
+    @Test
+    void aVoterIsRemovedOnlyIfTheRequestedNumberOfVotersRemains() {
+        String needed = "the replica on node n3 is still needed, because only 2 of 3 replicas would remain";
+        Configuration growing = formed().withLearner("n4@d.1");
+        assertThat(ChangePlanner.remove(sight(formed()), "n3", 2)).isEqualTo(new Change(new Remove("n3@c")));
+        assertThat(ChangePlanner.remove(sight(formed()), "n3", 3)).isEqualTo(new Answer(false, true, needed));
+        assertThat(ChangePlanner.remove(sight(growing), "n3", 3)).isEqualTo(new Answer(false, false, needed));
+        assertThat(ChangePlanner.remove(sight(growing), "n4", 5)).isEqualTo(new Change(new Remove("n4@d.1")));
     }
 
     @Test
     void noRemovalLeavesTheRestWithoutAMajority() {
         silent.add("n3@c");
-        assertThat(ChangePlanner.remove(sight(formed()), "n2"))
+        assertThat(ChangePlanner.remove(sight(formed()), "n2", 0))
                 .isEqualTo(new Answer(
                         false, false, "without node n2, only 1 of 2 replicas could vote now, which is not a majority"));
-        assertThat(ChangePlanner.remove(sight(formed()), "n3")).isEqualTo(new Change(new Remove("n3@c")));
+        assertThat(ChangePlanner.remove(sight(formed()), "n3", 0)).isEqualTo(new Change(new Remove("n3@c")));
     }
 
     @Test
     void aMemberThatHasToRecoverItsLogIsNoneToCountOn() {
         forgetful.add("n3@c");
-        assertThat(ChangePlanner.remove(sight(formed()), "n2"))
+        assertThat(ChangePlanner.remove(sight(formed()), "n2", 0))
                 .isEqualTo(new Answer(
                         false, false, "without node n2, only 1 of 2 replicas could vote now, which is not a majority"));
-        assertThat(ChangePlanner.remove(sight(formed()), "n3")).isEqualTo(new Change(new Remove("n3@c")));
+        assertThat(ChangePlanner.remove(sight(formed()), "n3", 0)).isEqualTo(new Change(new Remove("n3@c")));
     }
 
     /**

@@ -33,6 +33,7 @@ class ReplicaProtocolTest {
             new Configuration(4, List.of("n@a"), List.of()));
     private static final Made MADE = new Made(true, "abcd.5");
     private static final Change CHANGE = new Change(3, true, "n4");
+    private static final Change LIMITED = new Change(3, false, "n4", 5);
     private static final Answer CHANGED = Answer.later("x");
 
     private static String hex(byte[] bytes) {
@@ -52,6 +53,7 @@ class ReplicaProtocolTest {
         assertThat(hex(MADE.encode())).isEqualTo("01" + "0006616263642e35");
         assertThat(hex(CHANGE.encode())).isEqualTo("00000003" + "01" + "00026e34");
         assertThat(hex(new Change(3, false, "n4").encode())).isEqualTo("00000003" + "02" + "00026e34");
+        assertThat(hex(LIMITED.encode())).isEqualTo("00000003" + "03" + "00026e34" + "05");
         assertThat(hex(ReplicaProtocol.encode(CHANGED))).isEqualTo("02" + "000178");
     }
 
@@ -61,6 +63,7 @@ class ReplicaProtocolTest {
         assertThat(Make.decode(ByteBuffer.wrap(MAKE_SPLIT_OFF.encode()))).isEqualTo(MAKE_SPLIT_OFF);
         assertThat(Made.decode(ByteBuffer.wrap(MADE.encode()))).isEqualTo(MADE);
         assertThat(Change.decode(ByteBuffer.wrap(CHANGE.encode()))).isEqualTo(CHANGE);
+        assertThat(Change.decode(ByteBuffer.wrap(LIMITED.encode()))).isEqualTo(LIMITED);
         for (State state : State.values()) {
             Answer changed = new Answer(state, "why");
             assertThat(ReplicaProtocol.answer(ByteBuffer.wrap(ReplicaProtocol.encode(changed))))
@@ -74,6 +77,7 @@ class ReplicaProtocolTest {
         assertOnlyStated(MAKE_SPLIT_OFF.encode(), Make::decode);
         assertOnlyStated(MADE.encode(), Made::decode);
         assertOnlyStated(CHANGE.encode(), Change::decode);
+        assertOnlyStated(LIMITED.encode(), Change::decode);
         assertOnlyStated(ReplicaProtocol.encode(CHANGED), ReplicaProtocol::answer);
     }
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.SplitCluster;
@@ -64,7 +65,33 @@ final class ClusterActionsIT {
 
     /** Returns the actions of a placement driver that knows the leader. */
     private static ClusterActions askedOf(EmbeddedNode leader) {
-        return new ClusterActions(shard -> ledBy(leader.name()), leader.control(), shard -> List.of(), Waiting.REAL);
+        return askedOf(leader, ClusterVersion.CURRENT);
+    }
+
+    private static ClusterActions askedOf(EmbeddedNode leader, int activeVersion) {
+        ClusterVersion version = new ClusterVersion();
+        version.raise(activeVersion);
+        return new ClusterActions(
+                shard -> ledBy(leader.name()), leader.control(), shard -> List.of(), version, Waiting.REAL);
+    }
+
+    /** A leader of cluster version 2 cannot decode the limit, so the limit is not sent during a rolling upgrade. */
+    @Test
+    void theLeaderKeepsTheRequestedNumberOfVotersFromClusterVersion3On() {
+        try (LocalCluster cluster = start(3)) {
+            assertThat(removeFollower(cluster, ClusterVersion.THIRD).text()).contains("only 2 of 3 replicas");
+            assertThat(removeFollower(cluster, ClusterVersion.SECOND).state()).isEqualTo(Answer.State.DONE);
+        }
+    }
+
+    /** Requests the removal of a replica on condition that three voters remain, and returns the final answer. */
+    private static Answer removeFollower(LocalCluster cluster, int activeVersion) {
+        String follower = leader(cluster, SHARD).name().equals("n0") ? "n1" : "n0";
+        return Awaitility.await()
+                .atMost(SplitCluster.PATIENCE)
+                .until(
+                        () -> askedOf(leader(cluster, SHARD), activeVersion).removeReplica(SHARD, follower, 3),
+                        answer -> answer.isDone() || answer.state() == Answer.State.REFUSED);
     }
 
     @Test
@@ -76,8 +103,8 @@ final class ClusterActionsIT {
                     .filter(name -> !name.equals(leader.name()))
                     .findFirst()
                     .orElseThrow();
-            ClusterActions mistaken =
-                    new ClusterActions(shard -> ledBy(follower), leader.control(), shard -> List.of(), Waiting.REAL);
+            ClusterActions mistaken = new ClusterActions(
+                    shard -> ledBy(follower), leader.control(), shard -> List.of(), new ClusterVersion(), Waiting.REAL);
             assertThat(mistaken.transfer(SHARD, follower).state()).isEqualTo(Answer.State.NO_LEADER);
 
             // If the leader needs more than a second to confirm its leadership, the result is also NO_LEADER.
@@ -98,8 +125,12 @@ final class ClusterActionsIT {
     void aGroupWithoutARouteIsFoundThroughItsReplicas() {
         try (LocalCluster cluster = start(3)) {
             List<String> names = nodes(cluster).stream().map(EmbeddedNode::name).toList();
-            ClusterActions actions =
-                    new ClusterActions(shard -> null, leader(cluster, SHARD).control(), shard -> names, Waiting.REAL);
+            ClusterActions actions = new ClusterActions(
+                    shard -> null,
+                    leader(cluster, SHARD).control(),
+                    shard -> names,
+                    new ClusterVersion(),
+                    Waiting.REAL);
             assertThat(answered(() -> actions.ownership(SHARD)).slots()).isNotEmpty();
             // The search for the leader gives each replica only 200 ms.
             Awaitility.await()
@@ -107,7 +138,11 @@ final class ClusterActionsIT {
                     .untilAsserted(
                             () -> assertThat(actions.drop(SHARD, 7).state()).isEqualTo(Answer.State.DONE));
             assertThat(new ClusterActions(
-                                    shard -> null, leader(cluster, SHARD).control(), shard -> List.of(), Waiting.REAL)
+                                    shard -> null,
+                                    leader(cluster, SHARD).control(),
+                                    shard -> List.of(),
+                                    new ClusterVersion(),
+                                    Waiting.REAL)
                             .ownership(SHARD))
                     .isNull();
         }

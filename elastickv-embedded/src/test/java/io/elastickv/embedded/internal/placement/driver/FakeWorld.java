@@ -270,7 +270,7 @@ final class FakeWorld implements Actions, Observations {
     }
 
     @Override
-    public Answer removeReplica(int shard, String node) {
+    public Answer removeReplica(int shard, String node, int leastVoters) {
         return act(shard, "remove " + shard + " " + node, group -> {
             if (group == null || !group.replicas.containsKey(node)) {
                 return Answer.DONE;
@@ -279,6 +279,10 @@ final class FakeWorld implements Actions, Observations {
                 return Answer.refused("there is no other replica");
             }
             if (isVoter(group, node)) {
+                if (voters(group) - 1 < leastVoters) {
+                    String why = "the replica is still needed";
+                    return group.replicas.size() - 1 < leastVoters ? Answer.refused(why) : Answer.later(why);
+                }
                 long left = healthy(group) - (isUp(node) ? 1 : 0);
                 if (left * 2 <= voters(group) - 1) {
                     return Answer.later("it would lose its quorum");

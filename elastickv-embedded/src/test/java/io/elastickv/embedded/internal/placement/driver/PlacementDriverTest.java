@@ -226,6 +226,47 @@ class PlacementDriverTest {
         rig.settleAndCheck();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aListOfReplicasThatStaysOutdatedCostsNoReplica(boolean promotionSeen) {
+        DriverRig rig = quiet(4, 4);
+        rig.request(new Request.SetAutomation(Automation.REPAIRS));
+        rig.rounds(2);
+        FakeWorld.Group group = rig.world.groups.get(2);
+        rig.request(new Request.Move(2, "n4", "n2"));
+        rig.rounds(1);
+        group.replicas.get("n2").voter = promotionSeen;
+        rig.world.tick(1);
+        rig.world.outOfSight.add(2);
+
+        rig.rounds(4 * 60);
+
+        assertThat(group.replicas.keySet()).containsExactly("n1", "n2", "n3");
+        assertThat(rig.ended).anyMatch(past -> past.why().contains("still needed"));
+        rig.world.outOfSight.clear();
+        rig.settleAndCheck();
+    }
+
+    /** The driver does not see that the replica on n4 has moved to n2, and plans to move another replica to n2. */
+    @Test
+    void aMoveToANodeWithAnUnseenReplicaCostsNoReplica() {
+        DriverRig rig = quiet(4, 4);
+        rig.request(new Request.SetAutomation(Automation.REPAIRS));
+        rig.rounds(2);
+        rig.world.outOfSight.add(2);
+        FakeWorld.Group group = rig.world.groups.get(2);
+        group.replicas.put("n2", group.replicas.remove("n4"));
+
+        rig.request(new Request.Drain("n1"));
+        rig.rounds(4 * 30);
+
+        assertThat(group.replicas.keySet()).containsExactly("n1", "n2", "n3");
+        rig.world.outOfSight.clear();
+        rig.settle(400, 60);
+        assertThat(group.replicas.keySet()).containsExactly("n2", "n3", "n4");
+        rig.check();
+    }
+
     @Test
     void aReplicaThatIsLostJustAfterAMoveIsReplacedAtOnce() {
         DriverRig rig = quiet(4, 4);
