@@ -49,8 +49,12 @@ final class RecentReplicaChanges {
                 .forEach(running -> running.operation().groups().forEach(changes::remove));
     }
 
-    /** Returns the observed replicas of the shard, with the results of recent changes applied to them. */
-    ReplicaSet correct(CatalogShard shard, ReplicaSet observed) {
+    /**
+     * Returns the observed replicas of the shard, with the results of recent changes applied to them.
+     *
+     * @param factor the number of replicas that the shard should have
+     */
+    ReplicaSet correct(CatalogShard shard, ReplicaSet observed, int factor) {
         List<PastOperation> recent = changes.get(shard.id());
         // The operations' own end times are unsuitable here, because an earlier driver's wrong clock can raise them.
         long ageMillis = context.now() - context.period().read(shard.stamps().movedMillis());
@@ -65,7 +69,11 @@ final class RecentReplicaChanges {
         for (PastOperation past : recent) {
             corrected = apply((OfReplicas) past.operation(), corrected);
         }
-        return corrected;
+        // An operator may have removed the added replica again. Counting that replica must not create a surplus,
+        // because
+        // the planner would then remove a real replica.
+        int most = Math.max(factor, observed.replicas().size());
+        return corrected.replicas().size() > most ? observed : corrected;
     }
 
     private static ReplicaSet apply(OfReplicas change, ReplicaSet observed) {

@@ -129,7 +129,7 @@ final class Views {
     private ShardState state(CatalogShard shard) {
         ReplicaSet observed = context.members().get(shard.id());
         ReplicaSet known =
-                observed == null ? null : recentChanges.correct(shard, observed);
+                observed == null ? null : recentChanges.correct(shard, observed, replicationFactor(shard.id()));
         return new ShardState(
                 shard.id(),
                 shard.epoch(),

@@ -268,6 +268,24 @@ class PlacementDriverTest {
     }
 
     @Test
+    void aNewReplicaThatAnOperatorHasReplacedIsNotCountedAsASurplus() {
+        DriverRig rig = quiet(5, 4);
+        FakeWorld.Group group = rig.world.groups.get(0);
+        group.replicas.remove("n3");
+        rig.rounds(2);
+        rig.request(new Request.Add(0, "n5"));
+        rig.settle(20, 1);
+        group.replicas.put("n4", group.replicas.remove("n5"));
+        rig.rounds(2);
+
+        rig.request(new Request.SetAutomation(Automation.REPAIRS));
+        rig.rounds(20);
+
+        assertThat(rig.begun).hasSize(1);
+        assertThat(group.replicas.keySet()).containsExactly("n1", "n2", "n4");
+    }
+
+    @Test
     void aReplicaThatIsLostJustAfterAMoveIsReplacedAtOnce() {
         DriverRig rig = quiet(4, 4);
         rig.request(new Request.SetAutomation(Automation.REPAIRS));
