@@ -70,8 +70,7 @@ final class RecentReplicaChanges {
             corrected = apply((OfReplicas) past.operation(), corrected);
         }
         // An operator may have removed the added replica again. Counting that replica must not create a surplus,
-        // because
-        // the planner would then remove a real replica.
+        // because the planner would then remove a real replica.
         int most = Math.max(factor, observed.replicas().size());
         return corrected.replicas().size() > most ? observed : corrected;
     }
