@@ -16,8 +16,9 @@ import java.util.function.LongFunction;
 import java.util.function.UnaryOperator;
 
 /**
- * Writes or deletes many entries quickly, by grouping keys of the same slot into multi-key requests. All slots still
- * grow together, a few keys at a time, as they would in an application.
+ * Writes or deletes many entries quickly, by grouping keys of the same slot into multi-key requests. The entries are
+ * written in rounds, and each round adds about 16 keys to every slot. The slots thus fill evenly, as they would in an
+ * application, instead of one after another.
  *
  * @param keys returns the key for an index
  * @param count the number of entries, whose indices start at 0

@@ -60,8 +60,9 @@ final class CpuClock {
         long startNanos = System.nanoTime();
         CpuClock clock = new CpuClock();
         TimeUnit.NANOSECONDS.sleep(duration.toNanos());
-        // Each thread's CPU time is read once before and once after the sleep. The time between the two readings is
-        // therefore the sleep plus one pass over all threads.
+        // Stop the timer before collecting the final CPU times. Collecting the CPU times of all threads is slow, and is
+        // done both before and after the sleep. For any one thread, the two readings are one sleep plus one collection
+        // apart, so the timer must include only one collection.
         long elapsedNanos = System.nanoTime() - startNanos;
         Map<Path, ThreadTime> atEnd = threadTimes(THREADS);
         if (atEnd.isEmpty()) {

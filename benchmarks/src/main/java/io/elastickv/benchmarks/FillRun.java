@@ -116,9 +116,9 @@ record FillRun(int count, int valueBytes) {
             System.out.printf(Locale.ROOT, "off heap: %.1f bytes per entry and replica%n", growth / entries);
             return;
         }
-        // The off-heap memory is the growth of the resident memory minus the growth of the resident heap. The growth of
-        // the resident heap is unknown, but lies between zero and the growth of the committed heap. The result is
-        // therefore a range.
+        // Print a range, because we cannot tell how much of the process's additional memory is Java heap. For example,
+        // suppose that the process grew by 100 MB while the JVM committed 30 MB more heap. The JVM may have touched
+        // none or all of those 30 MB, so between 70 and 100 MB are off the heap.
         long least = growth - Math.max(0, after.heapCommitted() - before.heapCommitted());
         System.out.printf(
                 Locale.ROOT,

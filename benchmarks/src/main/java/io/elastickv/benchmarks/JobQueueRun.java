@@ -37,9 +37,15 @@ record JobQueueRun(Turns turns, BenchmarkCluster cluster, int valueBytes) {
     private static final int FIRST_WRITTEN_LIST = 3;
 
     /**
-     * Compares the function that adds a job with plain puts, and returns the number of failures. All keys are in one
-     * slot. The puts cycle through 1,000 keys. The function is measured twice: in one measurement it overwrites 1,000
-     * jobs in turn, and in the other each call adds a new job.
+     * Measures the job-queue function against plain puts, with all keys in one slot. Three workloads run:
+     *
+     * <ul>
+     *   <li>plain puts that cycle through 1,000 keys;
+     *   <li>a function that stores every job under a new key;
+     *   <li>a function that cycles through 1,000 job keys, and so overwrites earlier jobs.
+     * </ul>
+     *
+     * <p>Returns the number of operations that failed in the three workloads.
      */
     long withinSlot() throws InterruptedException {
         System.out.println("A function over 7 keys of one slot, " + CALLERS + " callers");

@@ -37,8 +37,9 @@ record MovingHotSpotRun(ElasticSetup setup, Duration dwell, int baselineWindows,
     private static final int COLD_WINDOWS = 2;
 
     /**
-     * Returns the slots of a window. Every window covers parts of two initial shards, and starts three or four initial
-     * shards away from the previous window.
+     * Returns the range of slots that receives all load in phase {@code index} of the benchmark. The cluster starts
+     * with eight equal shards, and every range straddles the boundary between two of them. From one phase to the next,
+     * the range jumps by three or four shards.
      */
     static SlotRange window(int index) {
         int first = index * 3 % 7 * SLOTS + 300 + index * 577 % 1_450;

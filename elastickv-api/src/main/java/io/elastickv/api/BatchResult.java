@@ -37,11 +37,12 @@ public record BatchResult(boolean applied, List<WriteResult> results) {
     }
 
     /**
-     * Returns whether the batch was not applied and has lost a {@link Fence}. A fence requires that a lock, permit or
-     * leadership is still held. The fence is lost when that is no longer true.
+     * Returns whether the batch was rejected because the caller no longer holds a lock, permit or leadership. A batch
+     * states such a requirement with a {@link Fence}.
      *
-     * <p>If this method returns true, repeating the batch cannot succeed. Other requirements of the batch may have
-     * failed too. {@link #equals} ignores the result of this method.
+     * <p>Once the lock, permit or leadership is lost, repeating the same batch cannot succeed. The batch may also have
+     * failed other conditions, such as an expected value of a key. {@link #equals} does not distinguish a lost fence
+     * from any other reason for rejecting a batch.
      *
      * @return {@code true} if a required fence is known to be lost
      */

@@ -125,8 +125,8 @@ public interface ClusterView {
      * <p>If the state of any shard cannot be determined within the timeout, {@link Readiness#isReady} and
      * {@link Readiness#mayStop} are normally both false.
      *
-     * <p>An unresponsive shard leader does not always make {@code isReady} false when a node checks its own readiness.
-     * If the previous check found that the node had caught up with that shard, {@code isReady} reuses that result.
+     * <p>When a node checks its own readiness and a shard's leader does not respond, the node uses that shard's result
+     * from the previous check. If the node had caught up with the shard then, {@code isReady} can still be true.
      *
      * <p>For a rolling restart, stop a node when {@link Readiness#mayStop} is true. Move on to the next node when the
      * restarted node's {@link Readiness#isReady} is true. This procedure loses no data, even if every node restarts

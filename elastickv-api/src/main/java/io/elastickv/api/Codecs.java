@@ -29,9 +29,9 @@ public final class Codecs {
         <T> Codec<T> codec(Class<T> type);
 
         /**
-         * Creates the JSON codec on which {@link #jsonKey} is based. This codec may encode a key differently than the
-         * codec from {@link #codec}. Only the codec from {@code codec} must reproduce the bytes of keys that were
-         * stored before {@code jsonKey} existed.
+         * Creates the JSON codec on which {@link #jsonKey} is based. For the same key, this codec and the codec from
+         * {@link #codec} may produce different bytes. The reason is that only {@code codec} has to stay compatible with
+         * keys that were stored before {@code jsonKey} existed.
          *
          * @param <T> the type of the keys
          * @param type the class of the keys

@@ -68,9 +68,11 @@ public final class NearCacheOptions {
      * plus the length of the encoded value, plus 200 bytes of overhead. The decoded objects may occupy more memory than
      * this size.
      *
-     * <p>The limits on entries and on bytes both apply. To enforce both, the cache rounds the size of a small entry up
-     * to {@code maxBytes / maxEntries}. Because of this rounding, a cache with a mix of small and large entries may
-     * evict before it reaches either limit. Nothing is evicted while the cache is below half of both limits.
+     * <p>A cache with both small and large entries may start evicting before it reaches {@code maxEntries} or
+     * {@code maxBytes}. The reason is that the cache enforces both limits with one byte count, in which every entry
+     * counts as at least {@code maxBytes / maxEntries} bytes. For example, with limits of 1,000 entries and 1 MB, an
+     * entry of 300 bytes counts as 1 kB. The cache never evicts while it holds less than half of {@code maxEntries} and
+     * less than half of {@code maxBytes}.
      *
      * @param bytes the maximum size in bytes, or {@link Long#MAX_VALUE} for no limit
      * @return the new options

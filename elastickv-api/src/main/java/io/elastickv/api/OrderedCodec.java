@@ -91,9 +91,11 @@ abstract class OrderedCodec<T> implements Codec<T> {
     }
 
     /**
-     * A codec that escapes the bytes of another codec. Inside a composite key, a terminator byte marks the end of the
-     * value. If the value is the whole key, the terminator is omitted. The encoding of "ab" is then a prefix of the
-     * encoding of "abc".
+     * Wraps another codec so that its variable-length values can be parts of a composite key. A terminator byte marks
+     * the end of each value, and reserved bytes inside the value are escaped.
+     *
+     * <p>A value that forms the whole key is written without a terminator, so that keys can be searched by prefix. For
+     * example, the encoding of "abc" then starts with the encoding of "ab".
      */
     static final class Escaped<T> extends OrderedCodec<T> {
         private final Codec<T> codec;

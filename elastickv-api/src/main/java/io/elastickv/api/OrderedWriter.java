@@ -43,9 +43,9 @@ final class OrderedWriter {
     }
 
     /**
-     * Returns the byte that replaces {@code b} in a key that sorts in descending order: 0 becomes 255, 1 becomes 254,
-     * and so on. The two curly-brace characters stay unchanged, and no other byte becomes a brace. Applying this method
-     * twice returns the original byte.
+     * Inverts a byte so that keys sort in descending order: 0 becomes 255, 1 becomes 254, and so on. The mapping skips
+     * the two curly braces, which map to themselves, because a newly created brace could form a hash tag and change the
+     * key's slot. Applying this method twice returns the original byte.
      */
     static int mirror(int b) {
         return MIRROR[b] & 0xff;

@@ -28,9 +28,9 @@ public record Readiness(String node, List<String> missing, List<String> needed) 
      * @param node the name of the node that was checked
      * @param missing descriptions of the replicas or data that the node should have but does not have yet; empty if the
      *     node is ready
-     * @param needed descriptions of the shards that depend on the node. A shard is listed if it could not continue
-     *     while the node is stopped. A shard is also listed if it could not continue after the node restarts with an
-     *     empty data directory. The list is empty if the node may stop.
+     * @param needed descriptions of the shards that could not continue without the node; empty if the node may stop.
+     *     The check covers both the time while the node is down and the possibility that the node comes back without
+     *     its data.
      */
     public Readiness {
         missing = List.copyOf(missing);

@@ -136,9 +136,10 @@ class AllLostPowerIT {
     }
 
     /**
-     * Node B loses power and may have lost log entries. Node C never returns. Node A has all entries, but cannot be
-     * sure: B and C could have committed entries that A never received. The cluster therefore continues only when the
-     * operator tells it to go on without C.
+     * Tests that the cluster waits for the operator when it cannot rule out data loss. Node C is gone for good, and
+     * node B has lost power and perhaps some log entries. Node A's log is intact, but B and C could have committed
+     * entries without A, and only C would still have them. The cluster therefore continues only when the operator tells
+     * it to go on without C.
      */
     @Test
     void theClusterCanBeLetGoOnWithoutOneThatIsLostWhenAnotherHasForgotten() throws IOException {

@@ -373,8 +373,9 @@ class BackupIT {
 
             Path file = directory.resolve("never");
             try (CausalChain chain = new CausalChain(cluster.store(through), List.of(key))) {
-                // The export reports this failure only while it is still looking for the shard leaders. At that stage,
-                // the export has not paused the writes of any shard.
+                // Check the error message too, because it proves that the backup export has not paused any writes. The
+                // export reports "not every shard has a leader" only in its first phase, in which it merely looks for
+                // the shard leaders.
                 assertThatThrownBy(() -> cluster.node(through).backups().exportTo(file, Duration.ofSeconds(3)))
                         .isInstanceOf(UnavailableException.class)
                         .hasMessageContaining("not every shard has a leader with a majority")

@@ -30,8 +30,8 @@ final class CommitAdmissionIT {
                 .customize((i, builder) -> builder.maxClusterVersion(version).maxPendingOperations(2))
                 .startAndAwaitReady()) {
             KeyValueStore store = cluster.store(0);
-            // At most two calls may be pending, so the eight callers below cannot all wait for the cluster version to
-            // be activated. Wait for the activation with a single call first.
+            // Let the cluster activate its version before the eight concurrent transactions start. A transaction that
+            // has to wait for the activation counts as a pending call, and this node allows only two pending calls.
             await().atMost(PATIENCE)
                     .until(() -> cluster.node(0).admin().upgradeStatus(PATIENCE).activeVersion() == version);
             assertThat(store.snapshot(keysOf(0).subList(0, 2))).isEmpty();

@@ -140,8 +140,9 @@ final class CommitProtocolIT extends ServicesFixture {
         CompletableFuture<Boolean> commit;
         TransactionId obstacle;
         try (ElastickvNode leaving = cluster.startClient("leaving")) {
-            // This read makes the node learn which shards own the two keys. Without that knowledge, the node would
-            // first send the whole transaction to the slot of the key "primary".
+            // Read both keys first, so that the new node learns that they are in different shards. The test needs the
+            // commit to lock the key "prepared" in its own shard. A node that does not know the shards yet would
+            // instead send the whole transaction, as one command, to the shard of the key "primary".
             assertThat(leaving.store().snapshot(List.of(primary, prepared))).isEmpty();
             obstacle = prepare(primary, primary);
             commit = transact(leaving, List.of(primary, prepared), new AtomicInteger());
@@ -215,8 +216,9 @@ final class CommitProtocolIT extends ServicesFixture {
     }
 
     /**
-     * Prepares a write in a transaction that has no coordinator to finish it. The transaction gets the youngest age of
-     * all. A conflicting transaction is therefore older, and waits for the prepared write.
+     * Locks {@code key} by preparing a write in a transaction that no coordinator will finish. When two transactions
+     * conflict, the younger one gives way and the older one waits. This transaction gets a start time in the far
+     * future, so any real transaction is older and waits for the lock.
      */
     private TransactionId prepare(Bytes primary, Bytes key) {
         return prepare(primary, List.of(put(key)));

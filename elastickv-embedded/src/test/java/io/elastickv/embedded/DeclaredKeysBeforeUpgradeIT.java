@@ -72,8 +72,9 @@ class DeclaredKeysBeforeUpgradeIT {
             if (runs.incrementAndGet() == 1) {
                 store.put(keys.get(0), Bytes.copyOf(new byte[LENGTH + 1]));
             }
-            // The first attempt has read the value's length, and the put above has then changed that length. The
-            // following get must notice the change and abort the attempt.
+            // In the transaction's first attempt, a write from outside changes the value after metadata() has read its
+            // length. get() must then abort the attempt instead of returning a value of a different length. Only the
+            // second attempt adds to "lengths".
             lengths.add(transaction.get(keys.get(0)).orElseThrow().length());
             lengths.add(length);
             keys.forEach(transaction::delete);

@@ -130,9 +130,10 @@ class DiskSpaceIT {
             store.clear();
             keys.forEach(key -> store.put(key, SMALL));
             awaitSmall(cluster, 0);
-            // A small directory does not prove that the node has reclaimed space, because routine checkpoints share
-            // files and can be small too. Reclaiming writes checkpoints that share no files, so wait for such
-            // checkpoints.
+            // Wait until the node's checkpoints have no file in common, so that damaging one file leaves the other
+            // checkpoint intact. The node writes such checkpoints when it reclaims disk space. A small directory does
+            // not prove that this has happened, because ordinary checkpoints, which reuse each other's files, can be
+            // small too.
             File directory = cluster.directoryOf(0).resolve("checkpoints/0").toFile();
             Awaitility.await()
                     .atMost(PATIENCE)

@@ -35,9 +35,11 @@ record LossWitness(long version, WatchCursor cursor) {
     }
 
     /**
-     * Checks that a watch tells the application about the lost write. The watch resumes from a cursor that was saved
-     * after that write. The method first writes until the new log is longer than the lost log was, so that the cursor
-     * points to an existing log index again.
+     * Checks that a watch is reset when it resumes from {@code cursor}, which was saved after the lost write.
+     *
+     * <p>A cursor that points past the end of the log would be easy to recognize as invalid. The method therefore first
+     * writes until the new log is longer than the lost log was, so that the cursor points to an existing log index
+     * again.
      */
     void assertIsToldBy(ElastickvNode node) {
         assertThat(map(node).get(KEY)).as("the write was lost").isEmpty();

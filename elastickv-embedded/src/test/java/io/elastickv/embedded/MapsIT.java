@@ -126,9 +126,9 @@ final class MapsIT extends ServicesFixture {
         numbers(node, "stuck").putAll(entries(2_000));
         try (Grant asIfAnotherNodeEvicted =
                 client.coordination().semaphore("ekv.eviction:stuck", 1).acquire()) {
-            // Eviction is blocked here. Once the node knows that the map is too large, each write waits for the
-            // eviction. The write gives up waiting after 3 s, which is half of its timeout, so that it can still
-            // succeed.
+            // The test holds the semaphore that eviction needs, so the map cannot shrink. Once the node notices that
+            // the map is too large, it delays each write to let the eviction catch up. The delay must end after 3 s,
+            // half of the write's timeout, which leaves enough time to perform the write.
             await().atMost(PATIENCE).until(() -> millisOf(() -> map.put("k", 1L)) > 2_900);
             assertThat(millisOf(() -> node.store()
                             .withTimeout(Duration.ofSeconds(6))
@@ -163,10 +163,10 @@ final class MapsIT extends ServicesFixture {
             map.put("k" + i, i);
             await().atMost(PATIENCE).until(() -> map.size() <= 4);
             if (i == 9) {
-                // Eviction must see k9 as older than k10. The node estimates ages from shard versions that it records
-                // just before it counts the map's entries. If k9 is written during a count, no versions may be recorded
-                // between k9 and k10, and both keys get the same age. Force an extra eviction between the two writes,
-                // so that the ages differ.
+                // Force an extra eviction here, so that the node sees k9 as older than k10. The node estimates the
+                // entries' ages from shard versions, which it records each time it starts to count the map's entries.
+                // If k9 is written during a count, no new count may start before k10, and both keys would get the same
+                // age. The extra eviction starts a count between the two writes.
                 map.put("separator", -1L);
                 await().atMost(PATIENCE).until(() -> map.size() <= 4);
                 map.remove("separator");

@@ -265,9 +265,10 @@ final class MembershipIT {
                         .until(() -> other.nodes().get(2).state() == NodeInfo.State.DOWN);
             }
             cluster.awaitLeaderAmong(0, Set.of(0, 1));
-            // The expected error message appears only if a leader answers within the one-second timeout, so retry. If
-            // one attempt wrongly removed the replica, the test would still fail, because every later attempt would
-            // throw a different exception.
+            // Removing n1 must be refused, because the remaining replicas would have no live majority. The error states
+            // that reason only if a leader answers within the one-second timeout, so retry until it does. Retrying
+            // cannot hide a bug: if an attempt did remove n1, all later attempts would throw a different exception and
+            // the test would fail.
             Awaitility.await()
                     .atMost(PATIENCE)
                     .untilAsserted(() -> assertThatThrownBy(() -> view.removeReplica(0, "n1", Duration.ofSeconds(1)))

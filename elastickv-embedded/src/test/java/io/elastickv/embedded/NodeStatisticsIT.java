@@ -144,8 +144,9 @@ class NodeStatisticsIT {
         });
         try {
             assertThat(statistics.watchSubscribers()).isOne();
-            // Write a large value to test a special case of the watch lag statistic. After a large watch response, the
-            // lag returns to zero only once the shard has reported that no further changes are waiting.
+            // Write a large value to test a special case of the watch lag. After a large response, the subscriber
+            // assumes that more changes are waiting, so it still reports a lag. The lag must return to zero once the
+            // next poll finds no changes.
             store.put(key, Bytes.copyOf(new byte[200_000]));
             eventually().until(() -> received.isDone() && statistics.watchLag().compareTo(NOTICEABLE) > 0);
             unblocked.complete(true);

@@ -38,8 +38,8 @@ final class OperationCrashRig implements AutoCloseable {
 
     static final Duration PATIENCE = Duration.ofSeconds(60);
     /**
-     * The number of entries, which hold about 3 MB of data. A merge moves data in chunks, and half of these entries
-     * need more than one chunk.
+     * The number of entries that the cluster is filled with, about 3 MB in total. The number is large enough that a
+     * merge which moves half of this data has to send it in several chunks.
      */
     private static final int ENTRIES = 30_000;
 

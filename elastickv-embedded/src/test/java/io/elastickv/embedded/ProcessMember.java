@@ -206,9 +206,9 @@ final class ProcessMember {
      * Waits like {@link #awaitServing}, and returns how many nanoseconds after {@code healedNanos} the member served
      * again. The result is negative if the member served earlier.
      *
-     * <p>The member's process starts first and then starts a node. If that node started after {@code healedNanos}, the
-     * time is measured from the node's start instead. The result thus excludes the process startup, which can be slow
-     * on a busy machine.
+     * <p>The returned time excludes the startup of the member's process, which can be slow on a busy machine. The
+     * process starts first, and then starts an Elastickv node. If that node started after {@code healedNanos}, the time
+     * is measured from the node's start instead.
      */
     long awaitRejoined(long healedNanos) {
         long servingNanos = startedNanos + awaitServing();

@@ -177,8 +177,9 @@ final class ReleasedServicesIT extends ReleasedDataContract {
     /** No transaction is partly applied, no acknowledged transaction is lost, and no key stays locked. */
     private static void checkTransactions(ElastickvNode node, Properties notes, Source source) {
         for (int worker = 0; worker < WORKERS; worker++) {
-            // The notes were saved with the test data and give each worker's number of acknowledged commits. The backup
-            // was taken earlier and may have fewer commits. For a backup, require only at least one commit per worker.
+            // When the test data was generated, worker threads kept committing transactions, and each worker's final
+            // number of acknowledged commits was saved in "notes". The backup was taken while the workers were still
+            // running, so it may contain fewer commits. For the backup, one commit per worker is enough.
             long acknowledged = source == Source.BACKUP ? 1 : Long.parseLong(notes.getProperty("committed." + worker));
             Map<String, Long> found = counters(node).getAll(keysOf(worker));
             long count = Objects.requireNonNull(found.get(worker + "a"));

@@ -35,8 +35,9 @@ final class WaitQueuesIT extends ServicesFixture {
     /**
      * A transaction that has prepared a write of 100 to a key, and that commits when {@code close} is called.
      *
-     * <p>Heartbeats alone would not keep this transaction alive, because a transaction that blocks other requests must
-     * also make progress. To simulate progress, the transaction repeatedly prepares an empty write in the next slot.
+     * <p>The cluster aborts a transaction that blocks other requests without making progress, even if its coordinator
+     * still sends heartbeats. Preparing a further slot counts as progress. To stay alive, this transaction therefore
+     * keeps preparing an empty write in the slot after the key's slot.
      */
     private final class Prepared implements AutoCloseable {
         private final ScheduledExecutorService progress = Executors.newSingleThreadScheduledExecutor();
@@ -107,10 +108,10 @@ final class WaitQueuesIT extends ServicesFixture {
         Bytes value = Bytes.copyOf(new byte[1 << 20]);
         long logBytes = node.metrics().logBytes();
         try (Prepared unused = new Prepared(key)) {
-            // On each of the two nodes, at least one write must fail with "locked by a transaction". The leader sends
-            // that error only 250 ms before the write's deadline. If the machine stalls then, the write can fail with
-            // an unknown outcome instead. So send two writes per node, with very different deadlines: one stall cannot
-            // affect both.
+            // A blocked write should fail with "locked by a transaction". The leader sends that error only 250 ms
+            // before the write's deadline, so a stall of the machine can cause an unknown outcome instead. Each of the
+            // two nodes therefore sends two writes, with timeouts of 2 s and 4 s, so that one stall cannot affect both.
+            // At least one write per node must get the expected error.
             Stream.of(client, cluster.node(cluster.awaitLeaderOf(key)))
                     .map(through -> Stream.of(Duration.ofSeconds(2), Duration.ofSeconds(4))
                             .map(timeout ->

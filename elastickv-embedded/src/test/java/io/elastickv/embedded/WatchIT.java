@@ -143,8 +143,9 @@ final class WatchIT extends ServicesFixture {
                 assertThat(live.next().value()).isEqualTo(i);
             }
             merged.join();
-            // After the merge, the watch still has a separate change history from each of the two shards. The histories
-            // are combined when a poll renews the watch. Advance the time so that the next poll does so.
+            // Make the merged shard join the two lists of recent changes that it may still keep for this watch, one
+            // from each original shard. The shard tries to join them whenever a subscriber renews the watch's
+            // registration. A renewal is due after one minute, so advance the clocks by that much.
             letTimePass(Duration.ofSeconds(31));
             letTimePass(Duration.ofSeconds(31));
             while (!written.isEmpty()) {

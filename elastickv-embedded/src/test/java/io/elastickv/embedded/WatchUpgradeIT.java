@@ -41,8 +41,9 @@ final class WatchUpgradeIT {
 
             cluster.stop(0);
             version.set(ClusterVersion.THIRD);
-            // Let enough time pass that the subscriber's next poll renews the watch. Renewing the watch also switches
-            // its change history to the newer, block-based storage format.
+            // Make the watch switch to the storage format of cluster version 3, which packs several changes into one
+            // entry. The switch happens when the subscriber renews the watch's registration. A renewal is due after one
+            // minute, so advance the clocks by more than that.
             cluster.advanceClocks(Duration.ofSeconds(90));
             cluster.restart(0).awaitReady(PATIENCE);
             DistributedMap<String, Long> after = numbers(cluster.node(0), "m");

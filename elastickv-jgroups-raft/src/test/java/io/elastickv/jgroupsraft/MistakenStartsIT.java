@@ -25,8 +25,9 @@ class MistakenStartsIT {
     private static final Bytes KEY = Bytes.utf8("key");
 
     /**
-     * How long a test waits to see whether a node founds a cluster. The time is enough for a node that has already
-     * finished listening for other nodes.
+     * How long a test watches a misconfigured node to confirm that the node does not create a new cluster. Before
+     * creating a cluster, a node normally waits for other nodes to appear. The tests skip that wait by advancing a
+     * clock, so this time needs to cover only the creation itself.
      */
     private static final Duration FOUNDING = Duration.ofSeconds(2);
 

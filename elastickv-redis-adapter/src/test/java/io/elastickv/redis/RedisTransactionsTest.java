@@ -254,10 +254,10 @@ class RedisTransactionsTest {
                 assertThat(client.inline("GETRANGE {t}a 0 1")).isEqualTo("$2\r\n10\r\n");
             } else {
                 assertThat(reply).startsWith("*" + (changes + 1) + "\r\n+OK\r\n:4194304\r\n");
-                // With 2 SETRANGE commands, the transaction runs on the connection's event loop and is sent as one
-                // store operation, a batch. With 10, it copies too much data for the event loop. It then runs as a
-                // store transaction on another thread, which takes two operations: a read, whose data is not used, and
-                // a commit.
+                // The number of store operations shows where the transaction ran. With 2 SETRANGE commands, it runs on
+                // the connection's event loop, and sends its writes as one operation. With 10 SETRANGE commands, the
+                // transaction copies too much data for the event loop, and runs as a store transaction on another
+                // thread. That takes two operations: a read, whose data is not used, and a commit.
                 assertThat(cluster.operations() - before).isEqualTo(changes == 2 ? 1 : 2);
             }
         }

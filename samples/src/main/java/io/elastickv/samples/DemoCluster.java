@@ -121,9 +121,9 @@ final class DemoCluster implements AutoCloseable {
                 if (failed != null) {
                     throw new StartException(failed, e);
                 }
-                // The node may have failed before the failure listener was subscribed, in which case "failure" is not
-                // set. Detect that case by the elapsed time: awaitReady throws before its timeout only if the node has
-                // failed. A failed node never becomes ready, so stop waiting.
+                // Stop waiting if node.awaitReady threw before its timeout was over. An early exception means that the
+                // node has failed and will never become ready. The check of "failure" above can miss such a failure,
+                // because the node may have failed before this class subscribed to its events.
                 if (System.nanoTime() - startNanos < READY_TIMEOUT.toNanos()) {
                     throw new StartException(rootMessage(e), e);
                 }
@@ -146,9 +146,10 @@ final class DemoCluster implements AutoCloseable {
     @Override
     public void close() {
         resources.close();
-        // A call of startNode may still be running. Take the lock to wait for that call, so that no directory is
-        // removed while a node is starting. The new node needs no closing here: startNode adds it to "resources", which
-        // is already closed and therefore closes the node at once. No further node can start afterwards.
+        // Delete the temporary directories only when no node is starting. startNode holds this object's lock, so taking
+        // the lock waits for a start that is in progress. A node that finishes starting during close() does not stay
+        // open. startNode registers each node with "resources", and once "resources" has been closed, it immediately
+        // closes anything that is registered. No further node can start afterwards.
         synchronized (this) {
             temporaryFiles.close();
         }

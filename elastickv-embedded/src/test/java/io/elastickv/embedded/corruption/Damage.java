@@ -65,9 +65,9 @@ public final class Damage {
     }
 
     /**
-     * Undoes the corruption if the corrupted file belongs to a checkpoint and is still corrupt. A node keeps a corrupt
-     * checkpoint file until the checkpoint is replaced, but each test run must have exactly one corruption. The node
-     * must be stopped.
+     * Repairs the damaged file if it belongs to a checkpoint and is still damaged. A node leaves a damaged checkpoint
+     * file on disk until the checkpoint is replaced. Without this repair, the next test run would have two damaged
+     * files instead of exactly one. The node must be stopped.
      */
     public void undoInCheckpoint() throws IOException {
         boolean checkpoint = region.kind().contains("checkpoint");

@@ -155,9 +155,11 @@ public final class LinearizabilityChecker {
     }
 
     /**
-     * Erases the results of all deletes, so that the counterexample can be shortened. A delete's result says whether
-     * the key existed. Any write could have caused that result, so no write can be removed while the result remains.
-     * The results are erased only if the history is still non-linearizable without them.
+     * Erases the results of all deletes from a non-linearizable history, so that the history can be shrunk further. If
+     * the history would become linearizable without those results, it is returned unchanged.
+     *
+     * <p>A delete's result gets in the way of shrinking a history. The result says whether the key existed, but not
+     * which write was responsible. As long as such a result remains, the shrinker must therefore keep all writes.
      */
     private List<Operation> withoutAnswersOfDeletes(List<Operation> operations, long deadlineNanos) {
         List<Operation> quiet = new ArrayList<>();
@@ -186,9 +188,9 @@ public final class LinearizabilityChecker {
         boolean anyWriteMatters = false;
         Set<String> seen = new HashSet<>();
         for (Operation operation : kept) {
-            // Two kinds of result do not reveal which write the operation saw: a failed compare-and-set, and the result
-            // of a delete. Any write could have caused such a result. If a kept operation has such a result, all writes
-            // must be kept too.
+            // A kept operation needs the write that explains its result. Two kinds of result do not reveal which write
+            // that was: a failed compare-and-set, and the result of a delete. If a kept operation has such a result,
+            // all writes must therefore be kept.
             anyWriteMatters |= isRefusal(operation) || (operation.kind() == Kind.DELETE && operation.answer() != null);
             if (operation.kind() == Kind.READ) {
                 seen.add(String.valueOf(operation.value()));

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides whether the history of one register is linearizable.
  *
- * <p>The search processes invocations and returns in time order, and tracks every configuration that the register may
- * be in. A configuration consists of the register's value and the set of in-flight operations that have already taken
- * effect.
+ * <p>The algorithm goes through the start and end events of all operations in time order. After each event, it knows
+ * every state that the register (a single key) could be in. Such a state is called a configuration. It consists of the
+ * register's value and the set of in-flight operations that have already taken effect.
  *
  * <p>The search applies each operation as late as possible (Lowe's just-in-time linearization, "Testing for
  * linearizability", 2017, section 4). The latest possible moment is when the operation returns. Other in-flight
@@ -29,20 +29,21 @@ import org.jspecify.annotations.Nullable;
  * <p>Configurations are memoized, and are pruned using two facts about registers:
  *
  * <ul>
- *   <li>If an operation changes nothing and its result matches the current value, the search applies the operation at
- *       once. An example is a read that returned the current value.
- *   <li>An operation with an unknown outcome may take effect at any later time, or never. The search therefore
- *       postpones such an operation until an in-flight operation depends on it. If two configurations differ only in
- *       that the second has applied more such operations, the search drops the second. Nothing is lost, because the
- *       first configuration can still apply those operations later.
+ *   <li>An operation that does not change the value is treated as having taken effect as soon as its result fits the
+ *       value. For example, an in-flight read that returned 5 takes effect as soon as the register holds 5.
+ *   <li>An operation with an unknown outcome, such as a write of 5 that timed out, may take effect at any later time or
+ *       never. That write is therefore applied only when another in-flight operation needs it, such as a read that
+ *       returned 5. If two possible states differ only in that one has already used up the write, only the other state
+ *       is kept, because it can still apply the write later.
  * </ul>
  */
 final class Search {
 
     /**
-     * A possible state of the register (one key): its value, and the in-flight operations that have already taken
-     * effect. Each operation is one bit. The set {@code returning} holds the operations with a known outcome, and the
-     * set {@code unknown} holds those with an unknown outcome.
+     * One possible state of the register (a single key) at some point in the history. {@code content} is the register's
+     * value. The two bit sets mark the operations that are running at that point and have already taken effect, with
+     * one bit per operation. {@code returning} marks those that will return a result later in the history, and
+     * {@code unknown} marks those whose outcome the client never learned.
      */
     private record Configuration(@Nullable String content, BitSet returning, BitSet unknown) {}
 
@@ -160,9 +161,9 @@ final class Search {
         choose();
         Memo seen = new Memo();
         Memo result = new Memo();
-        // A configuration is one possible state of the search. Some operations have an unknown outcome: start with the
-        // configurations that have applied the fewest of these operations. Configurations that have applied more of
-        // them often allow nothing new, and can then be skipped.
+        // Explore first the register states (configurations) that have applied the fewest operations with an unknown
+        // outcome, such as timed-out writes. Such a state can still apply those operations later. An otherwise equal
+        // state that has already applied them adds no possibilities, so it can be skipped when it comes up.
         PriorityQueue<Configuration> open =
                 new PriorityQueue<>(Comparator.comparingInt(c -> c.unknown().cardinality()));
         ArrayDeque<Configuration> found = new ArrayDeque<>();

@@ -14,8 +14,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * must never exceed three. A transaction books a seat if there are fewer than three bookings, and otherwise cancels a
  * booking.
  *
- * <p>Each booking is a new key, so concurrent bookings never conflict on a key. Only the validation of the ranges that
- * were read can prevent a fourth booking.
+ * <p>The limit of three bookings holds only if the store detects phantoms, which are keys inserted into a range that a
+ * transaction has read. Two transactions can both list the bookings, see two, and each add one. They write different
+ * keys, so only a check of the listed ranges can reveal their conflict.
  */
 public final class RangeWorkload extends Workload {
     private static final int SEATS = 3;
@@ -59,9 +60,9 @@ public final class RangeWorkload extends Workload {
     @Override
     long check(ElastickvNode node) {
         List<String> booked = node.store().withTimeout(Duration.ofSeconds(30)).transact(tx -> booked(tx, seats(node)));
-        // A transaction cancels a booking only if all seats are booked. After the seats have filled up once, at most
-        // one seat can therefore be free. Two free seats would mean that two transactions missed each other's
-        // cancellation.
+        // Once all three seats have been booked, at least two must stay booked. Each transaction books a seat if one is
+        // free, and otherwise cancels one booking, so the count alternates between three and two. A lower count means
+        // that two transactions both saw three bookings and both cancelled one.
         expect(committed.get() < SEATS || booked.size() >= SEATS - 1, "too many bookings were cancelled: " + booked);
         return committed.get();
     }

@@ -93,8 +93,10 @@ public final class TransactionWorkload extends Workload {
     /**
      * Runs a transaction that declares some or all of its keys in advance.
      *
-     * <p>Only the last attempt is recorded, because earlier attempts may have read uncommitted data. Transactions with
-     * declared keys can be committed in one batch, where they see each other's writes, and that batch can fail.
+     * <p>This method records only the transaction's last attempt for the serializability check, because earlier
+     * attempts may have read values that were never committed. The store may run several transactions that declare
+     * their keys as one batch, in which each sees the writes of those before it. If the batch fails to commit, those
+     * writes are discarded.
      */
     private void transactDeclared(KeyValueStore store, List<String> keys, SplittableRandom random) {
         List<Bytes> declared = keys.stream()

@@ -116,9 +116,9 @@ final class DefaultJsonCodec<T> implements Codec<T> {
             return withMatchingVersion(codec -> codec.encodeKey(key));
         }
         if (jackson2 == null) {
-            // Only Jackson 3 is on the class path. Call write(key) first, so that a key class that was written for
-            // Jackson 2 fails with an exception. Entries with such keys were stored by Jackson 2, and Jackson 3 cannot
-            // reproduce the bytes of those keys.
+            // Only Jackson 3 is on the class path, so reject a key whose class was written for Jackson 2. Jackson 3
+            // cannot reproduce the bytes that Jackson 2 stored for such a key, so lookups would miss the existing
+            // entry. To reject the key, call write(key) first, which throws an exception for such a class.
             return legacyKey(key, requireNonNull(jackson3).write(key));
         }
         if (!keysHaveJackson3Annotations) {
@@ -145,17 +145,17 @@ final class DefaultJsonCodec<T> implements Codec<T> {
      * Masking would change the key's bytes, so existing entries would no longer be found. Masking could also give two
      * different keys the same bytes.
      *
-     * @param annotated the key's JSON with the annotations applied, or null if unknown. If ignoring the annotations
-     *     yields exactly this JSON, the method omits its warning about ignored annotations.
+     * @param annotated the JSON that the key would have if its Jackson 3 annotations were applied, or null if unknown.
+     *     This method warns that it ignores those annotations, unless this JSON shows that they make no difference.
      */
     private Bytes legacyKey(T key, byte @Nullable [] annotated) {
         Bytes stored;
         try {
             stored = legacy.encodeKey(key);
         } catch (IllegalArgumentException e) {
-            // The key could not be encoded with its Jackson annotations ignored, so encode it with the annotations. No
-            // existing entry becomes unreachable: the previous release would have failed in the same way, and so never
-            // stored this key.
+            // The key could not be encoded in the previous release's format, so fall back to the current format, which
+            // applies the Jackson annotations. The fallback makes no existing entry unreachable. The previous release
+            // would have failed on this key too, and so never stored it.
             return withMatchingVersion(codec -> codec.encodeKey(key));
         }
         if (!Arrays.equals(annotated, stored.toByteArray())) {

@@ -42,8 +42,9 @@ final class Jackson2Adapter implements JacksonAdapter {
     }
 
     /**
-     * Returns a Jackson 2 mapper that ignores Jackson 3 annotations, as the previous release did. If an ignored
-     * annotation might hide sensitive data, the mapper rejects the class instead.
+     * Returns a Jackson 2 mapper that tolerates classes with Jackson 3 annotations by ignoring those annotations, as
+     * the previous release did. The mapper still rejects a class with Jackson 3's {@code @JsonSerialize}. That
+     * annotation may be there to mask a secret, and ignoring it would store the secret in clear.
      */
     static JsonClasses refusingOnlyMasks() {
         return RefusingOnlyMasks.INSTANCE;

@@ -22,8 +22,9 @@ final class JsonCodec<T> implements Codec<T> {
     private final HashTagWarning warning;
 
     /**
-     * The reader and writer for the codec's type, or null until first use. Creating the reader and writer is delayed,
-     * because the mapper may already reject the type at that step.
+     * Jackson's reader and writer for the codec's type, or null until first use. Creating them throws an exception if
+     * the mapper rejects the type. They are created lazily so that the exception comes from encoding or decoding, where
+     * the caller can switch to another Jackson version, and not from the constructor.
      */
     private volatile JacksonAdapter.@Nullable Binding binding;
 
@@ -39,9 +40,10 @@ final class JsonCodec<T> implements Codec<T> {
         byte[] json = write(value);
         T copy = readBack(json);
         if (RoundTrip.difference(classes, value, copy).isPresent()) {
-            // The difference may be harmless. While Jackson serialized the original, a getter may have filled in a
-            // lazily computed field. That field is still unset in the copy that was read back. Serialize the copy too,
-            // so that the copy's getters fill in the same fields, and compare again.
+            // The value differs from the copy that was read back from its JSON, but the cause may be just a lazily
+            // computed field. Serializing the value has called its getters, which may have cached results in fields
+            // that the JSON does not restore. Serialize the copy too, so that its getters fill in the same fields, and
+            // compare again.
             write(copy);
             RoundTrip.difference(classes, value, copy).ifPresent(difference -> {
                 throw new IllegalArgumentException("Cannot store this " + typeName + " as JSON: " + difference);
@@ -51,9 +53,10 @@ final class JsonCodec<T> implements Codec<T> {
     }
 
     /**
-     * Encodes a key as JSON, and checks only that Jackson can read the JSON back. Unlike a value, a key is accepted
-     * even if the object that is read back differs from the original. An entry may already be stored under such a key,
-     * and rejecting the key would make that entry unreachable.
+     * Encodes a key as JSON, and checks only that Jackson can read the JSON back. For a value, {@link #encode} also
+     * requires that the object read back matches the original. Keys are exempt from that stricter check, because even a
+     * lookup must encode its key. If a key failed the check, an entry that is already stored under that key could no
+     * longer be read or removed.
      */
     @Override
     public Bytes encodeKey(T key) {

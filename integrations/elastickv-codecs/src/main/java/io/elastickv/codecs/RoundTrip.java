@@ -172,11 +172,11 @@ final class RoundTrip {
         if (!copy.getClass().isInstance(original) || !visited.add(copy)) {
             return null;
         }
-        // JSON does not store fields that are not properties, so the deserialized copy lacks them. This loss is
-        // harmless if those fields only cache results. The check assumes so if equals finds the copy equal to the
-        // original, and then compares only the properties. Otherwise the check compares the other fields too. Call
-        // equals only if some field is not a property, because a generated equals overflows the stack on a cyclic
-        // object graph.
+        // Decide whether to ignore the fields that Jackson does not write to JSON (those that are not properties).
+        // Losing such a field is harmless if it only caches a result. So ignore those fields if the class's own equals
+        // says that the object read back equals the original, and compare them otherwise. Call equals only if the class
+        // has a field that Jackson does not write. The call is risky, because a generated equals method overflows the
+        // stack on a cyclic object graph.
         boolean equal =
                 shape.overridesEquals() && !shape.states().stream().allMatch(State::property) && original.equals(copy);
         return compareFields(pair, original, copy, equal);
@@ -205,17 +205,21 @@ final class RoundTrip {
      * Returns the value that a field of the deserialized copy is expected to have. This is normally the field's value
      * in the original object.
      *
-     * <p>Jackson writes the result of a field's getter, not the field itself, so the copy receives the getter's result.
-     * This method accepts the getter's result as the expected value in two cases:
+     * <p>An object that is read back from JSON can differ from the original without any loss, because Jackson writes
+     * what a getter returns, not what the field holds. This method therefore returns the result of the original's
+     * getter, instead of the field's value, in these two cases:
      *
      * <ul>
      *   <li>The field is null, and the getter returns a default value.
      *   <li>The field is a list, and the getter returns the same elements in another order.
      * </ul>
      *
-     * <p>If the object's class overrides {@code equals}, a reordered list is never accepted, and a getter's default
-     * value is accepted only if the copy equals the original. Whenever this method does not accept the getter's result,
-     * it returns the original field's value, and the caller reports the copy's different value as lost data.
+     * <p>Stricter rules apply if the object's class overrides {@code equals}. A list that a getter has reordered is
+     * never accepted. A getter's default value is accepted in place of null only if the object that was read back
+     * equals the original.
+     *
+     * <p>Whenever this method does not accept a getter's result, it returns the value of the original object's field.
+     * The caller then finds a different value in the object that was read back, and reports lost data.
      */
     private @Nullable Object visibleValue(State state, Object original, Object copy, @Nullable Object copied)
             throws ReflectiveOperationException {
@@ -312,8 +316,8 @@ final class RoundTrip {
     }
 
     private String json(Object element) {
-        // The element may be a map key that Jackson can write only as a key and not as a JSON value. Sort such an
-        // element by its string form.
+        // Return the text by which a set element or map key is sorted, which is normally its JSON. Jackson can write
+        // some objects only as map keys, and not as JSON values on their own. For those objects, use toString().
         return Objects.requireNonNullElseGet(classes.jackson().text(element), () -> String.valueOf(element));
     }
 

@@ -115,8 +115,9 @@ final class SortedSets extends BeanSerializerModifier {
         @Override
         public void serializeWithType(Set<?> set, JsonGenerator out, SerializerProvider provider, TypeSerializer types)
                 throws IOException {
-            // Write the set unsorted, because serializeWithType puts the collection's class name into the JSON. Passing
-            // a sorted list in place of the set would write the list's class name.
+            // This serializer normally sorts a set by handing Jackson a sorted list in its place. That does not work
+            // here, because serializeWithType writes the collection's class name into the JSON, and would write the
+            // list's class name. So leave the set unsorted.
             usual.serializeWithType(set, out, provider, types);
         }
     }

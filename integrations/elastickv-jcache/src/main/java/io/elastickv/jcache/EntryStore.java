@@ -167,9 +167,9 @@ final class EntryStore<K, V> {
      * Removes outdated entries from the cache after the node has rejected their new values. The application's
      * {@code CacheWriter} has already stored the new values in the external system, so the cached values are wrong.
      *
-     * <p>If {@code failure} shows that the node was overloaded, for example out of memory, this method removes the
-     * entries whose keys are in {@code stale}. Otherwise it removes nothing. Listeners receive no event for these
-     * removals.
+     * <p>This method acts only if {@code failure} shows that the node refused the new values because of overload, for
+     * example a lack of memory. The cache then still holds the old values, so this method removes the keys in
+     * {@code stale}. Listeners receive no event for these removals.
      */
     void discardIfRefused(Collection<Bytes> stale, CacheException failure) {
         try {

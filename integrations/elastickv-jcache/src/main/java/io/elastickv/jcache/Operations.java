@@ -137,13 +137,13 @@ final class Operations<K, V> {
     /**
      * Runs an operation outside any transaction, and then stores the result in a transaction.
      *
-     * <p>If the cache entry changes before the operation's result is stored, the operation must run again. The second
-     * run normally happens inside the transaction that stores the result. However, that transaction must never call the
-     * cache loader or the cache writer. If the second run might call either of them, this method starts over outside
-     * the transaction.
+     * <p>If another writer changes the entry before the result is stored, the result is outdated, and this method
+     * repeats the operation. Where possible, the repetition runs directly in the transaction that detected the change.
+     * JCache's {@code CacheLoader} and {@code CacheWriter} must never run in a transaction, though. If the repetition
+     * might call either of them, this method ends the transaction and starts again from the beginning.
      *
-     * <p>A new load cannot start inside the transaction. Each load first writes a marker key, and that write must be
-     * committed before the loader is called.
+     * <p>A call of the {@code CacheLoader} must be preceded by a commit, and so cannot start inside a transaction. The
+     * commit stores a marker key. Concurrent writers delete that key to signal that the loaded value is outdated.
      */
     private <R> R runOutside(K key, Mode mode, boolean mayLoad, Function<Draft<K, V>, R> operation) {
         long startNanos = System.nanoTime();
@@ -172,9 +172,9 @@ final class Operations<K, V> {
      * Runs an operation on the previously read entry {@code found}, and stores the change. If the entry has changed
      * since it was read, the operation runs again, inside the transaction that stores the change.
      *
-     * <p>The cache loader and the cache writer must not be called inside a transaction. If repeating the operation
-     * inside the transaction might call the loader or the writer, this method returns an empty optional instead. The
-     * caller then starts over.
+     * <p>The {@code CacheLoader} and the {@code CacheWriter} must not be called inside a transaction. If a second run
+     * of the operation might call either of them, this method skips that run and returns an empty optional. The caller
+     * must then read the entry again and retry.
      */
     private <R> Optional<Outcome<R>> runAndStore(
             K key,
@@ -217,9 +217,10 @@ final class Operations<K, V> {
     }
 
     /**
-     * Stores a change that the cache writer has already made in the external system. No check for concurrent writes is
-     * needed, because this thread holds the key's cluster-wide lock. Since the entry was read, only an expiry or a
-     * clear of the cache can have affected the entry.
+     * Stores a change in the cache after the application's {@code CacheWriter} has made the same change in the external
+     * system. This method does not check for concurrent writes, because this thread has held the key's cluster-wide
+     * lock from the time it read the entry. Meanwhile, the entry can only have expired or been cleared, and neither
+     * event leaves a newer value that could be overwritten.
      */
     private Runnable storeWritten(Bytes key, Change change, long startNanos) {
         try {
@@ -235,8 +236,9 @@ final class Operations<K, V> {
      * Stores one of the values that the cache loader returned for a request with several keys. If the key was written
      * or removed during the load, the loaded value may be outdated and is not stored.
      *
-     * <p>The {@code load} object tracks whether the key was written or removed while the cache loader ran. If the
-     * loader returned a key that was not requested, {@code load} is null.
+     * <p>The parameter {@code load} detects whether the key was written or removed while the {@code CacheLoader} ran.
+     * Such tracking is set up in advance, and only for the requested keys. If the loader returns an additional key on
+     * its own initiative, {@code load} is null for that key.
      */
     void storeLoaded(Bytes key, V value, boolean replace, @Nullable Load load) {
         long startNanos = System.nanoTime();

@@ -33,8 +33,9 @@ import org.slf4j.LoggerFactory;
  * The load stores the loaded value only if the marker still holds that token. Every other write or removal of the cache
  * entry deletes the marker and thereby cancels the load.
  *
- * <p>Concurrent loads of a key share one marker with one token, so the loads do not cancel each other. One of the loads
- * owns the marker. Only the owner deletes the marker when the load finishes.
+ * <p>Concurrent loads of the same cache key share one marker (the extra key that records a running load). They also
+ * share the token in the marker, so starting a load does not cancel the others. One of the loads owns the marker, and
+ * only the owner deletes it on finishing.
  */
 final class PendingLoads {
     private static final Logger LOG = LoggerFactory.getLogger(PendingLoads.class);
@@ -78,12 +79,14 @@ final class PendingLoads {
      * Registers that a key is being loaded, by writing a marker (a separate key in the store). If another load of the
      * key has already written the marker, the two loads share it.
      *
-     * <p>The load that creates the marker is its owner, and deletes the marker on finishing. A load may store its value
-     * only while the marker exists, so the deletion cancels all other running loads of the key.
+     * <p>When several loads (calls of the cache loader) run for one key, the first load writes the marker key and
+     * becomes its owner. The owner deletes the marker when it finishes. A load may cache its value only while the
+     * marker exists, so any load that finishes after the owner caches nothing.
      *
-     * <p>If {@code replaces} is true, the new load is meant to overwrite the cached entry, and takes over the ownership
-     * of an existing marker. Otherwise the earlier load that owns the marker could finish first, cache its older data,
-     * and cancel the new load by deleting the marker.
+     * <p>Pass true for {@code replaces} if the loaded value must overwrite the cached entry. The new load then takes
+     * over the ownership of an existing marker key, so the earlier load can no longer delete the marker. Without the
+     * takeover, the earlier load could finish first, cache its older data and delete the marker. Deleting the marker
+     * would cancel the new load.
      */
     Load begin(Bytes key, boolean replaces) {
         Bytes marker = markerOf(key);
@@ -106,10 +109,10 @@ final class PendingLoads {
                 }
             }
         } catch (OverloadedException e) {
-            // The node's memory is full, so the marker that records this load could not be written. Reads, and entry
-            // processors that remove an entry, must work even on a full node. Therefore run the load anyway, but with
-            // an empty token. That token matches no stored marker, so the load counts as cancelled and its value is not
-            // cached.
+            // The node's memory is full, so the marker key that records this load could not be written. Do not fail:
+            // reads, and entry processors that remove an entry, must work on a full node too. Instead, return a Load
+            // that counts as cancelled, because its empty token matches no stored marker. The cache loader then runs,
+            // but its result is not cached.
             return new Load(marker, Bytes.empty(), NOT_OWNER, e);
         } catch (ElastickvException e) {
             throw new CacheException(e);

@@ -165,9 +165,9 @@ final class Subscription<K, V> {
                     synced.complete(true);
                 }
                 case PUT -> written(requireNonNull(change.key()), requireNonNull(change.value()));
-                // DELETE needs no JCache event, whatever its cause. If one entry was removed, EntryStore.remove wrote a
-                // tombstone first, and the PUT of that tombstone has already produced the event. If the cache was
-                // cleared, JCache requires no events.
+                // Do not notify the JCache listener when the underlying map reports a deleted key. If a single entry
+                // was removed, EntryStore.remove first wrote a special "removed" value, and the PUT case above has
+                // already notified the listener. If the whole cache was cleared, JCache requires no notification.
                 case DELETE -> known.remove(change.key());
                 case EXPIRE -> {
                     Bytes old = known.remove(change.key());
@@ -188,10 +188,11 @@ final class Subscription<K, V> {
         boolean gone = type == EventType.REMOVED || type == EventType.EXPIRED;
         Bytes old = needsOld && !gone ? known.put(key, stored) : known.remove(key);
         boolean told = synchronous && envelope.origin() == store.origin && type != EventType.EXPIRED;
-        // While "resetting" is true, the watch is listing the existing entries. Listed entries are not changes, so they
-        // normally produce no JCache events. However, if the cluster was unavailable when the listener was registered,
-        // the watch starts late. Writes made between the registration and that start appear only in the listing. After
-        // a late start, therefore, report each listed entry that this cache instance wrote as an event.
+        // While "resetting" is true, the watch on the map is listing the existing entries. Those entries are not
+        // changes, so the JCache listener is normally not notified of them. If the cluster was unavailable when the
+        // listener was registered, the watch starts late. Writes made before that start appear only in the watch's
+        // initial list of entries. After a late start, therefore, notify the listener of each listed entry that this
+        // cache instance wrote.
         boolean isEvent = !resetting || (startsLate && envelope.origin() == store.origin);
         if (isEvent && !told) {
             deliver(type, key, gone ? old : stored, type == EventType.CREATED ? null : old);

@@ -95,8 +95,9 @@ final class DeferredNode {
         }
 
         /**
-         * If a recorded call returns a map, returns the name of that map. The stand-in for the map can then report its
-         * name without starting a node.
+         * Returns the name of the map that an intercepted call would return, or null if the call returns no map. Until
+         * the real node starts, such a call returns a proxy instead of the map. Knowing the name lets the proxy answer
+         * {@code name()} without starting the node.
          */
         private @Nullable String nameOf(Class<?> result, Object[] arguments) {
             if (result != DistributedMap.class) {

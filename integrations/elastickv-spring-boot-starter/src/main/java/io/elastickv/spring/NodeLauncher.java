@@ -117,9 +117,10 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
         try {
             return own(builder);
         } catch (IllegalArgumentException e) {
-            // The first attempt to start the node normally uses a random free port. That attempt fails if a customizer
-            // has set seeds, because a node with seeds must use its configured address. So try again with the
-            // configured address. If the exception had another cause, the second attempt fails too.
+            // The node has rejected its settings, so try again with the configured host and port. A test node normally
+            // gets port 0 (any free port), which is invalid if the application's ElastickvCustomizer has set seed
+            // addresses. The seeds include the node's own address, so the node needs a fixed port. If the settings were
+            // rejected for another reason, this attempt fails too.
             return own(builder.address(
                     Objects.requireNonNullElse(properties.host(), "127.0.0.1"),
                     Objects.requireNonNullElse(properties.port(), Elastickv.DEFAULT_PORT)));

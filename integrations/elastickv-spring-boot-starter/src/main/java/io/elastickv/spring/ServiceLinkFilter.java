@@ -26,9 +26,10 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
  * mistakes for the property {@code elastickv.port}. For a Service named {@code elastickv-seeds}, Kubernetes defines
  * variables that Spring mistakes for elements of {@code elastickv.seeds}.
  *
- * <p>If Spring mistakes a Kubernetes variable for a property, binding the property fails, because the value is never
- * valid. This handler then binds the property again, and hides those variables during the second attempt. The variables
- * stay in the environment, because the application may use them.
+ * <p>This handler steps in only after Spring has failed to bind a property. Reacting to failures is enough, because a
+ * variable that Kubernetes generates, such as a {@code tcp://} URL for the port, is never a valid property value. The
+ * handler binds the property again from a copy of the environment without Kubernetes' variables. The real environment
+ * keeps the variables, because the application may use them.
  */
 final class ServiceLinkFilter extends AbstractBindHandler {
     private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("elastickv");
@@ -51,10 +52,10 @@ final class ServiceLinkFilter extends AbstractBindHandler {
         if (!PREFIX.isAncestorOf(name)) {
             return super.onFailure(name, target, context, error);
         }
-        // Bind the property again, this time without the environment variables that Kubernetes has defined for
-        // Services. Placeholders can still see most of these variables, because the application may use one on purpose,
-        // as in ${ELASTICKV_SERVICE_HOST}. Only the *_PORT variables that contain a URL are hidden from placeholders
-        // too.
+        // Binding may have failed because Spring took one of Kubernetes' Service variables for this property, so retry
+        // without those variables. A property may still refer to a Kubernetes Service variable on purpose, as in
+        // ${ELASTICKV_SERVICE_HOST}. Placeholders therefore get a weaker filter, which hides only the *_PORT variables
+        // whose value is a URL.
         Binder withoutLinks = new Binder(
                 ConfigurationPropertySources.from(sourcesWithout(ServiceLinkFilter::isLink)),
                 new PropertySourcesPlaceholdersResolver(sourcesWithout(ServiceLinkFilter::isPortUrl)));

@@ -36,9 +36,10 @@ final class SharedNode {
      * Starts a node. If a node in this JVM already uses the data directory, returns that running node for sharing. The
      * running node is found by {@code identity}, which is derived from the properties.
      *
-     * <p>Two nodes with the same identity may still use different directories and ports. The identity is derived only
-     * from the configuration properties, and a customizer can override those settings. This method therefore always
-     * tries to start a new node first, even if a running node has the same identity.
+     * <p>This method always tries to start a new node before it considers sharing a running one, even if their
+     * {@code identity} is equal. The identity reflects only the configuration properties, and the application's
+     * {@code ElastickvCustomizer} beans can override those. Two contexts with equal properties may thus use different
+     * directories and ports, and then need separate nodes.
      *
      * <p>If the start fails because the data directory is in use, this method looks for a running node with the given
      * identity. A single match is shared. With several matches, this method cannot tell which node uses the directory,

@@ -49,9 +49,9 @@ final class BackupContents {
     /**
      * The keys whose expiry time a transaction was about to change, but the transaction had not committed.
      *
-     * <p>For example, a transaction is about to extend a key's lifetime, and the old expiry time passes. The export
-     * cannot tell whether the transaction will commit, so it writes the expired key to the file. If the transaction did
-     * not commit, the old expiry time applies, and {@link #forEach} skips the key.
+     * <p>A backup can contain an expired key that a transaction was about to keep alive. Suppose that the key expires
+     * while the transaction is still undecided. The export writes the key to the file, in case the transaction commits.
+     * If the file shows no commit, the old expiry time applies, and {@link #forEach} skips the key.
      */
     private final Set<Bytes> notExtended = new HashSet<>();
 

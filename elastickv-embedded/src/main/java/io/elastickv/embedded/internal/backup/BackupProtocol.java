@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
  * a length in bytes (u16) followed by UTF-8.
  *
  * <ul>
- *   <li>A <i>prepare</i> request checks that the replica is the leader and can reach a majority. The response has the
- *       same layout as the response to <i>freeze</i>. The argument is normally the export's start time in milliseconds
- *       since 1970. If several exports compete for the shard, the export with the earliest start time goes first, so an
- *       export with {@link Long#MAX_VALUE} goes last. If the argument is {@link #AWAIT_TURN}, the request instead waits
- *       in the {@link CutQueue}, which lets only one export at a time pause the cluster's writes.
+ *   <li>A <i>prepare</i> request checks that the replica is the leader and can reach a majority. The response is laid
+ *       out like the <i>freeze</i> response below. The argument is normally the export's start time in milliseconds
+ *       since 1970. If several exports compete for the shard, the earliest goes first, so {@link Long#MAX_VALUE} means
+ *       "last". The special argument {@link #AWAIT_TURN} makes the request wait in the {@link CutQueue}, which lets
+ *       only one export at a time pause the cluster's writes.
  *   <li>A <i>freeze</i> request pauses the shard's writes and captures its state. The argument is the freeze timeout in
  *       milliseconds. The response is {@code term i64 | index i64 | log time i64 | range count u16}, followed by
  *       {@code first u16 | last u16} for each slot range.
@@ -36,9 +36,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>A <i>fetch</i> request reads blocks. The argument is the number of the first block. The response is
  *       {@code complete u8 | total blocks i64 | total entries i64 | count i32}, followed by {@code entries i32 | CRC
  *       i32 | length i32 | payload} for each block. The totals are final only if {@code complete} is 1.
- *   <li>An <i>end</i> request discards the state that was captured for the export. The response is empty. Concurrent
- *       exports take turns, and an export also sends this request to end its turn in the {@link CutQueue}. In that
- *       case, the request's field {@code export} holds the ID of the turn.
+ *   <li>An <i>end</i> request has two uses, depending on the ID in its {@code export} field. With the ID of an export,
+ *       the shard discards the state that it captured for that export. With the ID of an export's turn in the
+ *       {@link CutQueue}, only that turn ends, so the next export may pause the writes. The response is empty.
  * </ul>
  *
  * <p>For a <i>prepare</i> request, a node of cluster version 2 uses neither the export ID field nor the argument field.

@@ -25,8 +25,13 @@ final class CutQueue {
     static final long WAIT_NANOS = 1_000_000_000L;
 
     /**
-     * The time after which the queue assumes that an export's node has died. An export loses its turn this long after
-     * the turn started. A waiting export loses its place if it sends no new request for this long after a refusal.
+     * The time after which the queue assumes that an export's node has died. The timeout applies in two cases:
+     *
+     * <ul>
+     *   <li>An export has its turn, but does not finish in time. The next export may then start.
+     *   <li>A waiting export was told to ask again, but does not do so in time. The export then loses its place in the
+     *       queue.
+     * </ul>
      *
      * <p>A healthy export finishes its turn in the queue within this timeout of three seconds. The export needs at most
      * one second to pause the shards' writes, and at most two seconds to resume the writes.

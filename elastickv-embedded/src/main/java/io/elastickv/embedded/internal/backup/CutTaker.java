@@ -101,8 +101,9 @@ final class CutTaker {
     private String problem = "";
 
     /**
-     * The replicas to which the current attempt has sent a prepare request. Each of these replicas may be reserved for
-     * the attempt, or may have paused its writes for the attempt.
+     * The replicas that must be released if the current attempt to take a snapshot fails. The attempt has asked each of
+     * them to get ready for the snapshot. Such a replica may be holding off checkpoints and other exports, or may
+     * already have paused its writes.
      */
     private final Set<Replica> prepared = new LinkedHashSet<>();
 
@@ -118,9 +119,9 @@ final class CutTaker {
      * The time at which this export loses its priority, which is after three quarters of its timeout. Shards normally
      * serve the oldest export first, but from this time on, they serve this export last.
      *
-     * <p>If shards always served the oldest export first, overload could make all exports time out. Each export would
-     * wait until it was the oldest, which under overload is just before its timeout. The export would then have too
-     * little time left to finish. Shards therefore serve an export last once it is close to its timeout.
+     * <p>An export that is close to its timeout may not finish anyway, so it gives way to exports that have more time
+     * left. If the oldest export always went first, overload could make all exports fail. Each export would reach the
+     * front of the queue only just before its timeout, too late to finish.
      */
     private long lateNanos;
 

@@ -25,9 +25,9 @@ final class EntryCount {
     }
 
     /**
-     * Returns whether the count equals the number of entries that an import restores. The two numbers can differ if the
-     * backup contains an unfinished transaction, which may add or delete keys. Only {@link BackupContents#info} knows
-     * the exact number in that case.
+     * Returns whether {@link #entries} is exactly the number of entries that restoring the backup would create. The
+     * result is false if the backup was taken in the middle of a transaction's commit, because the pending writes may
+     * still add or delete keys. Use {@link BackupContents#info} to get the exact number in that case.
      */
     boolean isExact() {
         return !hasIntents;

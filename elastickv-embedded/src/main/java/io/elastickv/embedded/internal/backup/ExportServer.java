@@ -286,9 +286,10 @@ final class ExportServer {
      * Returns whether an export has reserved the shard or holds a copy-on-write view of the shard. If so, no checkpoint
      * should start. A checkpoint also needs a copy-on-write view, and a shard supports only one view at a time.
      *
-     * <p>An export reserves shards in advance, because it needs a copy-on-write view of every shard at the same time.
-     * On a busy node, one shard or another may always be writing a checkpoint, which occupies that shard's only view.
-     * Without reservations, the views might never all be free together.
+     * <p>Reservations keep checkpoints from starving an export. An export needs a copy-on-write view of all shards at
+     * once, but cannot get the view of a shard that is writing a checkpoint. On a busy node, some shard may always be
+     * writing one. The export therefore first reserves each shard, which stops new checkpoints, and waits for the
+     * running checkpoints to finish.
      */
     boolean isReserved(int shard) {
         ViewReservations reservations = reservationsByShard.get(shard);

@@ -48,9 +48,10 @@ final class Exporter {
      * <p>The longer an export attempt has run, the more work is lost by abandoning the attempt, so the longer the
      * exporter retries an unresponsive node.
      *
-     * <p>For example, if a node stops responding after the attempt has transferred data for 5 seconds, the exporter
-     * retries for 5 seconds. The retries last at least {@code LEAST_SILENCE_NANOS} and at most
-     * {@link #MOST_SILENCE_NANOS}.
+     * <p>The exporter retries an unresponsive node for as long as the current export attempt has already been
+     * transferring data. For example, a node that falls silent after 5 seconds of transfer is retried for 5 seconds.
+     * The retry time is at least 2 seconds ({@code LEAST_SILENCE_NANOS}) and at most 15 seconds
+     * ({@link #MOST_SILENCE_NANOS}).
      */
     private static final long LEAST_SILENCE_NANOS = 2_000_000_000L;
 
@@ -101,8 +102,9 @@ final class Exporter {
                         .take(nanoTime.getAsLong() + cutNanos, deadlineNanos);
                 try {
                     BackupInfo written = fetch(cut, target, clusterId, deadlineNanos);
-                    // An exact count of the entries may require reading the file again. Skip that work if only the keys
-                    // with a prefix were exported, because such a file is just a temporary file for a scan.
+                    // If the export caught a transaction in mid-commit, an exact entry count requires reading the whole
+                    // exported file. That is worthwhile only for a real backup. An export with a key prefix merely
+                    // fills a temporary file for a scan, so an approximate count will do.
                     return count.isExact() || prefix.length() > 0
                             ? count.applyTo(written)
                             : new BackupContents(files, target).info();

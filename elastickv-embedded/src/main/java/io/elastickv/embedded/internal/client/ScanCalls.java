@@ -165,8 +165,9 @@ public final class ScanCalls {
             long deadlineNanos,
             Completion<Optional<Bytes>> completion) {
         if (next == runs.size()) {
-            // The known shards returned no key, but a shard may have been split in the meantime. Fall back to a scan,
-            // which is certain to visit every slot.
+            // Every shard in the routing table has answered that it has no random key to offer. The store may still
+            // have keys, because a split may have moved them to a shard that was not asked. A scan visits every slot,
+            // so return the first key that a scan finds.
             ScanPosition start = new ScanPosition(0, 0, 0);
             scanFrom(
                     requests,

@@ -235,8 +235,9 @@ public final class Store {
     }
 
     /**
-     * Returns whether cluster version 1 already supports the command. Version 1 offers Redis transactions, so the
-     * commands that commit these transactions must be allowed before the cluster has activated version 2.
+     * Returns whether nodes of cluster version 1 understand the command, so that it may be sent before version 2 is
+     * active. This method accepts only atomic batches with simple conditions, which version 1 uses to commit Redis
+     * transactions.
      */
     private static boolean isOfFirstVersion(Command command) {
         return command instanceof Command.AtomicBatch batch

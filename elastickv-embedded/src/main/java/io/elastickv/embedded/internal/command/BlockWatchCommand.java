@@ -3,8 +3,10 @@ package io.elastickv.embedded.internal.command;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 
 /**
- * Creates or renews a watch registration like {@link WatchCommand}, and allows the shard from now on to store several
- * changes of the watch in one system entry (ADR 0046). Requires cluster version 3.
+ * Creates or renews a watch registration like {@link WatchCommand}, and switches the watch to a cheaper storage format
+ * (ADR 0046). The shard retains recent changes for the watch, and without this command stores each change as a separate
+ * internal entry. After this command, the shard may pack several changes into one such entry, called a block. This
+ * command requires cluster version 3.
  */
 public record BlockWatchCommand(int slot, KeySelector keys) implements HistoryCommand {
 

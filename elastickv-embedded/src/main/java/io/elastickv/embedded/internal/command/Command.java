@@ -112,9 +112,10 @@ public sealed interface Command extends Encodable {
      * Like {@link Increment}, but also sets the expiry if the key is created. Nodes of the first release do not support
      * this command.
      *
-     * <p>Outside a batch, this command has the same results as {@link Increment}. As a step of a batch, the command
-     * returns a {@link CommandResult.Written} instead. After a successful increment, the {@code Written} contains the
-     * new value. After a failed increment, the {@code Written} is marked as not applied.
+     * <p>The type of the result depends on whether {@code IncrementOrCreate} is sent alone or in a batch. Sent alone,
+     * it has the same results as {@link Increment}. In a batch, its result is a {@link CommandResult.Written}. That
+     * object contains the new value if the increment succeeded, and says that nothing was written if the increment
+     * failed.
      *
      * @param delta the amount to add
      * @param expiryOfNew the expiry of a key that did not exist; with a time in the past, the key stays absent
@@ -316,8 +317,10 @@ public sealed interface Command extends Encodable {
      * Advances the log time to at least {@code millis}. The log time is the largest timestamp in the shard's log, and
      * is the clock by which replicas expire keys. The result is {@link CommandResult.Done}.
      *
-     * <p>A reader proposes this command when a key has expired by the leader's clock, but not yet by the log time. The
-     * expiry is thus recorded in the log before any client observes the expiry.
+     * <p>{@code AdvanceTime} ensures that a key's expiry is recorded in the log before any client observes it. Replicas
+     * expire keys by the latest timestamp in the log, which can lag behind the leader's clock. Suppose that a key
+     * expires at 12:00:05, the leader's clock shows 12:00:06, and the latest log entry is from 12:00:00. A reader of
+     * that key then proposes this command first, so that all replicas agree that the key has expired.
      *
      * @param millis the time from {@link QueryResult.NeedsTime}, in milliseconds since 1970
      */

@@ -36,8 +36,9 @@ public sealed interface CoordinationAnswer extends SlotAnswer.OfService {
      * @param firstSlot the shard's first slot
      * @param lastSlot the shard's last slot
      * @param version the version after which the next query continues
-     * @param urgent whether the answer must be sent now, because it has news for the session. False if the session has
-     *     already learned everything in the answer from the results of its own commands.
+     * @param urgent whether the shard must send this answer now, because it has news for the client's session. For
+     *     example, a waiting request has been granted, or a lock has been revoked. False if the session already knows
+     *     everything in the answer from the replies to its own commands.
      */
     record News(int firstSlot, int lastSlot, long version, boolean urgent, List<TicketState> tickets)
             implements CoordinationAnswer {

@@ -79,9 +79,9 @@ public sealed interface CoordinationCommand extends Command.OnSlot
      * Removes all lock requests (tickets) of a session from the given slots. The shard skips the slots that it does not
      * own. The result is {@link CommandResult.Covered}.
      *
-     * @param records the slots in which the session ends, each with the version of the last renewal that the sender has
-     *     seen there. If a slot has a newer renewal, the session is not ended in that slot. With {@link #ANY_VERSION},
-     *     the session is ended regardless of renewals.
+     * @param records the slots in which to end the session. Each slot comes with the version of the last lease renewal
+     *     that the sender has seen there. If the session has been renewed in a slot since then, the session stays alive
+     *     in that slot. To end the session regardless of renewals, pass {@link #ANY_VERSION} as the version.
      */
     record EndSession(int slot, long session, List<SlotNumber> records) implements CoordinationCommand {
         public static final long ANY_VERSION = 0;
@@ -148,8 +148,8 @@ public sealed interface CoordinationCommand extends Command.OnSlot
      * <ul>
      *   <li>Deleting an ephemeral entry whose key a transaction had locked.
      *   <li>Freeing the permits of a former lock holder, once no prepared transaction relies on that holder.
-     *   <li>Granting a lock to waiters after the request ahead of them has expired. This is needed only if the expired
-     *       request was made with cluster version 2.
+     *   <li>Granting a lock to waiters after the request ahead of them has expired. Only requests that were made under
+     *       cluster version 2 need this extra step when they expire.
      * </ul>
      */
     record Settle(int slot) implements CoordinationCommand {

@@ -93,8 +93,9 @@ public sealed interface CoordinationQuery extends SlotQuery.OfService {
         public static final long UNKNOWN = -1;
 
         /**
-         * Returns the key under which long polls wait for the holders of a lock to change. The state machine wakes the
-         * polls with the same key.
+         * Returns an object that identifies the lock {@code name} for queries that wait until the lock's holders
+         * change. A waiting query is registered under this object, as under a map key. When the holders change, the
+         * state machine uses an equal object to find and wake those queries.
          */
         public static Object subjectOf(byte[] name) {
             return ByteBuffer.wrap(name);

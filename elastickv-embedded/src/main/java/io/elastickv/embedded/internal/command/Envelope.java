@@ -4,8 +4,8 @@ package io.elastickv.embedded.internal.command;
  * A command together with its timestamp and the session data that makes retries safe.
  *
  * @param sessionId the client session, or 0 for none; without a session, a retry is applied again
- * @param openedMillis 0 if the session was opened by the shard that applies the command. If another shard opened the
- *     session, the time of the opening according to that shard's log.
+ * @param openedMillis the time at which another shard opened the client's session, according to that shard's log. The
+ *     value is 0 if the session was opened by the shard that applies this command.
  * @param sequence the number of the command within its session, starting at 1, or 0 without a session; commands may
  *     arrive in any order
  * @param ackedBelow the client has received or abandoned the results of all smaller sequence numbers, so the shard may
@@ -23,7 +23,8 @@ public record Envelope(
     }
 
     /**
-     * Creates an envelope with {@code openedMillis} set to 0. Use this constructor if the command has no client
+     * Wraps a command without saying when its client session was opened ({@code openedMillis} is 0). A shard needs that
+     * time only to accept a session that was opened on another shard. Use this constructor if the command has no
      * session, or if the session was opened on the shard that will apply the command.
      */
     public Envelope(long sessionId, long sequence, long ackedBelow, long timeMillis, Command command) {

@@ -7,8 +7,9 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
  * {@link CommandResult.Done}. Applying the entry has two effects:
  *
  * <ul>
- *   <li>The shard's counter for key versions jumps ahead to a value that is derived from the time {@code millis}. No
- *       new write can then get the version of a lost write.
+ *   <li>The shard skips ahead in its version numbers, so that no new write reuses the version of a write that was in a
+ *       lost log entry. The numbers continue from the time {@code millis}, expressed in microseconds since 1970. All
+ *       earlier versions are lower than that, because a log gets fewer than one entry per microsecond.
  *   <li>All watches are told to reload the current state, because they may have seen changes that are now lost.
  * </ul>
  */

@@ -20,8 +20,8 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * <ul>
      *   <li>One of the two resulting shards would have no slots.
      *   <li>The shard still keeps the entries of slots that it has handed to another shard.
-     *   <li>The shard's epoch (the version of its slot assignment) is not the expected epoch. Because of this check, a
-     *       repeated proposal cannot split the shard a second time.
+     *   <li>The shard's epoch (the version of its slot assignment) differs from {@code expectedEpoch}. A successful
+     *       split raises the epoch, so a duplicate of the command is refused and cannot split the shard again.
      * </ul>
      *
      * @param expectedEpoch the shard's epoch before the split
@@ -121,9 +121,10 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * Takes over slots that another shard has handed over, and starts to serve them. The result is
      * {@link CommandResult.Done}, even for a repeated command.
      *
-     * <p>The first slot to take over must directly follow this shard's last slot, and this shard's epoch (the version
-     * of its slot assignment) must be lower than {@code epoch}. Otherwise the result is
-     * {@link CommandResult.WrongShard}.
+     * <p>The shard refuses to take over the slots, and returns {@link CommandResult.WrongShard}, unless two conditions
+     * hold. First, the new slots must directly follow the shard's own: a shard that ends at slot 99 can take over only
+     * a range that starts at slot 100. Second, the command's {@code epoch} must be higher than the shard's current
+     * epoch, which is the version of its slot assignment.
      *
      * @param from the shard that handed over the slots
      * @param epoch the epoch of the {@link GiveSlots} command, which becomes this shard's epoch
@@ -215,17 +216,19 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * <p>Each attempt to copy the slots numbers its parts from 0. Part 0 discards the data that an earlier attempt has
      * copied.
      *
-     * <p>This command has the same possible results as {@link AbsorbSlots}. It also returns
-     * {@link CommandResult.WrongShard} if the preceding part of the copied data is missing, or if a later attempt to
-     * copy the slots has started.
+     * <p>A shard accepts the parts of a copy only in order, and only from the latest attempt to copy the slots. For
+     * example, it rejects part 3 with {@link CommandResult.WrongShard} if part 2 has not arrived, or if the copy has
+     * since been restarted from part 0. In all other cases, the result is the same as for {@link AbsorbSlots}, the
+     * command that transfers slots in a single piece.
      *
      * @param number the position of the part in its attempt, starting at 0
      * @param isLast whether this part completes the copy. The source shard may send the last part only after it has
      *     applied {@link GiveSlots}.
      * @param removedRanges the intervals of keys that the source shard has removed during the copy
      * @param removedKeys the single keys that the source shard has removed during the copy
-     * @param data the entries and client sessions. The fields for the log time and for the upper bound of the versions
-     *     are ignored except in the last part.
+     * @param data the entries and client sessions that this command copies. The shard uses the fields
+     *     {@code logTimeMillis} (the latest timestamp in the source shard's log) and {@code versionFloor} (an upper
+     *     bound of the source shard's key versions) only if {@code isLast} is true.
      */
     record CopyPart(
             CopyId id,
@@ -304,9 +307,9 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * Deletes the entries of the slots that this shard has handed to another shard. {@code epoch} identifies the
      * handover.
      *
-     * <p>The result is {@link CommandResult.WrongShard} if the shard still stores entries that it handed to another
-     * shard under a different {@code epoch}. In all other cases the result is {@link CommandResult.Done}, even if there
-     * is nothing to delete.
+     * <p>{@code DropSlots} normally returns {@link CommandResult.Done}, even if there is nothing to delete. The command
+     * is refused only if it names the wrong handover. For example, if the shard still stores the entries that it gave
+     * away in epoch 7, a command with {@code epoch} 5 deletes nothing and returns {@link CommandResult.WrongShard}.
      *
      * @param epoch the epoch of the {@link GiveSlots} command
      */

@@ -113,8 +113,9 @@ public sealed interface Precondition extends Encodable {
     }
 
     /**
-     * A condition on a range of keys in one slot (ADR 0044). In a batch, every condition is paired with a key. For a
-     * range condition, that key only identifies the slot. Requires cluster version 3.
+     * A condition on a range of keys in one slot (ADR 0044). The format of a batch requires a key for every condition,
+     * but a range has no single key. A range condition is therefore sent with an arbitrary key of the same slot, which
+     * only tells the shard which slot is meant. Range conditions require cluster version 3.
      *
      * <p>A range condition can be attached only to a whole batch of writes, not to a single write. If the batch is
      * prepared in a two-phase commit, the transaction holds a shared lock on the key range until the transaction
@@ -130,9 +131,9 @@ public sealed interface Precondition extends Encodable {
     /**
      * Requires that the range still contains exactly the entries that a transaction has read.
      *
-     * <p>Checking that a range is unchanged needs no comparison of individual entries. Any put since the transaction's
-     * read has raised the highest version in the range. Without a put, any deletion or expiry has lowered the number of
-     * entries.
+     * <p>The shard can detect a write to the range without comparing individual entries. Any put since the
+     * transaction's read has raised the highest version in the range. If there was no put, any deletion or expiry has
+     * lowered the number of entries.
      *
      * @param count the number of entries that have not expired
      * @param newestVersion the highest version of those entries, or 0 if there are none
@@ -169,8 +170,10 @@ public sealed interface Precondition extends Encodable {
     }
 
     /**
-     * A condition that is always true, and that serves only to lock a range. Before a transaction reads the range, the
-     * transaction prepares a batch with this condition. The range stays locked while that batch is prepared.
+     * A condition that checks nothing, and is used only to lock a key range. In the prepare phase of a two-phase
+     * commit, a shard locks every range that a condition names, and keeps the lock until that commit is finished or
+     * aborted. A transaction can therefore lock a range before reading it, by preparing a batch that contains this
+     * condition.
      */
     record RangeLocked(KeyBounds keys) implements OnRange {
         @Override
@@ -190,8 +193,10 @@ public sealed interface Precondition extends Encodable {
     }
 
     /**
-     * Requires that no watch covers the key. A batch uses this condition when it omits intermediate writes of the key,
-     * which a watch would have to see. The condition may guard only a whole batch, not a single write.
+     * Requires that nobody is watching the key. If a transaction writes a key several times, its commit can save work
+     * by sending only the last value, but a watch would then miss the earlier values. Such a commit includes this
+     * condition, so that it fails if the key has a watch. The condition may be attached only to a whole batch, not to a
+     * single write.
      */
     record Unwatched() implements Precondition {
 

@@ -19,9 +19,12 @@ public sealed interface RangeQuery extends Query.OnSlot {
         long asOfMillis();
 
         /**
-         * Returns the query to send after a {@link QueryResult.NeedsTime} answer. The repeated query judges expiry by
-         * the time of the first attempt. If each repetition used the current time, a range in which keys expire
-         * continuously would get {@code NeedsTime} forever.
+         * Returns a copy of this query that uses the fixed time {@code millis} to decide which keys have expired.
+         *
+         * <p>A query is repeated with a fixed time after a {@link QueryResult.NeedsTime} answer. That answer means that
+         * a key has expired, but that the timestamps in the shard's log must first catch up. If each repetition used
+         * the current time, more keys could have expired by then, and the query could get the same answer forever. The
+         * repeated query therefore uses the time of the first attempt.
          */
         InSlot asOf(long millis);
     }

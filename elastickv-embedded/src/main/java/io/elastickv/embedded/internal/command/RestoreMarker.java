@@ -3,17 +3,20 @@ package io.elastickv.embedded.internal.command;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 
 /**
- * Tells the shard that owns {@code slot} that a backup is being restored (ADR 0033). The time {@code millis} is later
- * than the backup's latest timestamp.
+ * Tells the shard that owns {@code slot} that a backup is being restored, so that the shard does not reuse version
+ * numbers from before the backup (ADR 0033). The shard derives its new version numbers from {@code millis}, which is a
+ * time later than every timestamp in the backup.
  *
- * <p>The result is {@link CommandResult.Covered}, which tells the sender which slots the command has covered. The
- * result names the last slot of the shard's contiguous slot range that contains {@code slot}. For example, if
- * {@code slot} is 100 and the shard owns the slots 0 to 499, the result names slot 499.
+ * <p>The result, a {@link CommandResult.Covered}, tells the sender where this shard's range of slots ends. For example,
+ * if {@code slot} is 100 and the shard owns the slots 0 to 499, the result names slot 499. The sender then sends the
+ * next marker to slot 500, and so reaches every shard in turn.
  *
- * <p>If the latest timestamp in the shard's applied log is earlier than {@code millis}, the shard makes its key
- * versions jump ahead. Later writes then get larger versions than any write that was made before {@code millis}. The
- * fencing tokens of locks are derived from versions, so new tokens are also larger than the tokens issued before the
- * backup.
+ * <p>After a {@code RestoreMarker}, new writes get higher versions than any write from before the time {@code millis}.
+ * To ensure this, the shard skips ahead in its version numbers if the latest timestamp in its applied log is earlier
+ * than {@code millis}.
+ *
+ * <p>The fencing tokens of locks are derived from version numbers. Tokens that are issued after a restore are therefore
+ * also higher than those issued before the backup.
  */
 public record RestoreMarker(int slot, long millis) implements Command.OnSlot {
     @Override

@@ -34,9 +34,11 @@ public record Ticket(long id, int permits, int capacity, long leaseMillis, Strin
     public static final long QUEUE_FULL = -3;
 
     /**
-     * A status code by which the shard rejects a {@link LeaseCommand}, because the lock already has requests that
-     * belong to sessions. The caller must repeat the request as a {@link CoordinationCommand.Acquire}. Sessions require
-     * cluster version 3, so this code also tells the caller that version 3 is active.
+     * A status code that tells the caller to repeat its lock request in the newer format,
+     * {@link CoordinationCommand.Acquire}. In the older format, {@link LeaseCommand}, each request has its own lease,
+     * whereas newer requests share the lease of a session. A shard rejects an old-style request if the lock already has
+     * new-style requests. The newer format requires cluster version 3, so this code also tells the caller that version
+     * 3 is active.
      */
     public static final long SESSION_REQUIRED = -4;
 

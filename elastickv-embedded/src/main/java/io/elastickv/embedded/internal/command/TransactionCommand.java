@@ -65,10 +65,15 @@ public sealed interface TransactionCommand extends Command.OnSlot {
      * Commits a transaction in its primary slot, which is the slot that records whether the transaction has committed
      * or aborted.
      *
-     * <p>If the transaction has already been aborted or has passed its deadline, the result is
-     * {@link TransactionResult.Decided}. Otherwise the shard runs {@code batch} and returns the batch's result. The
-     * batch is the part of the transaction that belongs to the primary slot (the slot that records the outcome). If the
-     * batch is applied, the shard also records the commit.
+     * <p>A {@code Commit} command carries, in {@code batch}, the transaction's conditions and writes for the slot that
+     * records the outcome. The shard handles the command as follows:
+     *
+     * <ul>
+     *   <li>If the transaction has already been aborted or has passed its deadline, the shard returns
+     *       {@link TransactionResult.Decided}.
+     *   <li>Otherwise the shard tries to apply the batch, and returns the batch's result.
+     *   <li>Only if the batch is applied does the shard record the transaction as committed.
+     * </ul>
      */
     record Commit(TransactionId id, List<Integer> preparedSlots, Command.AtomicBatch batch)
             implements TransactionCommand {

@@ -9,16 +9,18 @@ import io.elastickv.embedded.internal.codec.Writable;
  *
  * @param beganMillis the start time of the transaction's first attempt; in a conflict, the younger transaction yields
  * @param primarySlot the slot in which the transaction is committed or aborted
- * @param deadlineMillis the time after which the attempt cannot commit. The clock is the Raft log's timestamps in the
- *     shard that records the commit or abort. A record of an abort is needed only until this deadline, because no
- *     commit can follow later.
+ * @param deadlineMillis the time after which the attempt can no longer commit. The shard that decides the transaction's
+ *     outcome compares this deadline with the timestamps of its Raft log entries, not with a node's clock. If the
+ *     attempt is aborted, that shard needs to remember the abort only until the deadline, because a later commit is
+ *     rejected anyway.
  */
 public record TransactionId(long beganMillis, long random, int primarySlot, long deadlineMillis)
         implements Writable, Comparable<TransactionId> {
     /**
-     * The number of low bits of the {@code random} field that may differ between the IDs of one transaction attempt. An
-     * attempt has several IDs, because the locks that are taken before the commit use a different ID than the commit
-     * itself.
+     * The number of low bits of the {@code random} field that are ignored when checking whether two IDs belong to the
+     * same transaction attempt. One attempt can need several IDs, because it may take locks by preparing extra
+     * two-phase commits before its real commit. Each of these commits has its own ID, and the low bits number them. The
+     * higher bits are the same in all IDs of the attempt.
      */
     public static final int PART_BITS = 12;
 

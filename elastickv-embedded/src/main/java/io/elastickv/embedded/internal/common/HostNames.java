@@ -47,9 +47,10 @@ public final class HostNames {
      * Returns whether a host name has too few letters for this class to bypass the JVM's DNS cache. Returns false for
      * an IP address.
      *
-     * <p>The JVM caches a DNS answer for 30 seconds, and treats {@code node} and {@code Node} as different names. This
-     * class bypasses the cache by using a different capitalization every second, so it needs more than 30
-     * capitalizations. Five letters allow 32 capitalizations, but four letters allow only 16.
+     * <p>A host name needs at least five letters to get past the JVM's DNS cache. The JVM caches an answer for 30
+     * seconds, but caches {@code node} and {@code Node} separately, so this class uses a different capitalization every
+     * second. A capitalization must not recur while it is still cached, so more than 30 are needed. Five letters allow
+     * 32 capitalizations, but four letters allow only 16.
      */
     static boolean hasTooFewSpellings(String host) {
         long letters = host.chars().filter(Character::isLetter).count();

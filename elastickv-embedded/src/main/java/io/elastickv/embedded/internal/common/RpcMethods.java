@@ -64,9 +64,10 @@ public final class RpcMethods {
     public static final int READ = 17;
 
     /**
-     * Cancels a shard's pending requests to split or to give slots away. Each such request expects a certain epoch,
-     * which is the version of the shard's slot assignment. The shard raises its epoch, and therefore rejects the
-     * requests that expect the given epoch.
+     * Cancels a shard's pending requests to split or to hand slots over to another shard. Each such request is valid
+     * for only one epoch, which is the version number of the shard's slot assignment. For example, to cancel the
+     * requests for epoch 7, this RPC makes the shard move on to a higher epoch without changing its slots. The shard
+     * then rejects every request that still expects epoch 7.
      */
     public static final int FENCE_EPOCH = 18;
 

@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
  *       recognizes a directory or file even if a different path leads to it.
  *   <li>{@link #renew} reacquires the lock without letting another process in, and checks that the lock file still
  *       exists.
- *   <li>If the lock is lost anyway, the old owner notices the takeover. Every new owner first replaces a marker file
- *       (see {@link #mark}), and {@link #check} fails once that file has been replaced. The owner checks before each
- *       write, so that it does not change a new owner's files. The owner also checks after each sync. If that check
- *       passes, no takeover has happened yet, so any later owner will see the synced data.
+ *   <li>If process A loses its lock and process B takes over the directory, A notices the takeover. B first replaces a
+ *       marker file (see {@link #mark}), and from then on {@link #check} fails in A. A runs the check before each
+ *       write, so that it does not change B's files. A also runs the check after each sync, because a successful check
+ *       proves that the data was on disk before any takeover and will be seen by B.
  * </ul>
  *
  * <p>Thread-safe.
@@ -47,9 +47,10 @@ public final class DirectoryLock implements AutoCloseable {
     /**
      * The offset of the byte in the lock file that the directory's owner keeps locked.
      *
-     * <p>Some versions of this library lock the whole lock file, whereas this version locks only the single bytes
-     * {@code OWNED} and {@link #GATE}. A lock on the whole file overlaps both bytes. So even a version that locks the
-     * whole file cannot lock a directory that already has an owner.
+     * <p>Locking single bytes is compatible with the versions of this library that lock the whole lock file. This
+     * version locks only byte 0 ({@code OWNED}) and byte 1 ({@link #GATE}). The operating system refuses a lock on the
+     * whole file while another process has locked one of its bytes. A process that runs one of the other versions
+     * therefore cannot lock a directory that this version is using.
      */
     private static final long OWNED = 0;
 
@@ -57,8 +58,10 @@ public final class DirectoryLock implements AutoCloseable {
      * The offset of the gate byte in the lock file. Every process must lock the gate byte before locking the ownership
      * byte, {@link #OWNED}.
      *
-     * <p>The gate byte lets the directory's owner renew its lock safely. The owner first locks the gate byte, and then
-     * unlocks and relocks the ownership byte. No other process can take the ownership byte in between.
+     * <p>The lock file has a second lockable byte so that the directory's owner can renew its lock safely. Renewal is
+     * needed because the operating system drops the lock if any code in the process closes the file. To renew, the
+     * owner unlocks {@code OWNED} and locks it again. The owner holds the lock on {@code GATE} during these two steps,
+     * which keeps other processes from taking {@code OWNED} in between.
      */
     private static final long GATE = 1;
 
@@ -68,8 +71,9 @@ public final class DirectoryLock implements AutoCloseable {
     private static final Set<Object> OWNERS = new HashSet<>();
 
     /**
-     * Open channels to lock files that another copy of this library has locked. The other copy runs in the same
-     * process, in a different class loader.
+     * Holds the file channels that are left over from failed attempts to lock a directory. A channel is stored here if
+     * the lock file was already locked by another copy of this library, which runs in the same process under a
+     * different class loader.
      *
      * <p>The channels must stay open, because closing a file releases all of the process's locks on that file. The next
      * attempt to lock the file reuses the channel.
@@ -198,9 +202,10 @@ public final class DirectoryLock implements AutoCloseable {
      * Checks that this process still owns the directory, unless the last {@link #check} was at most a millisecond ago.
      * Before acknowledging a write as stored, always call {@link #check} instead.
      *
-     * <p>Before an ordinary write, an ownership check that is one millisecond old is good enough. Suppose that another
-     * process took over the directory just after that check. Within one millisecond, that process can only have
-     * replaced the marker file. It needs longer than that before it modifies any other file.
+     * <p>Before writing to a file, it is enough to know that this process owned the directory a millisecond ago. A
+     * process that takes over the directory first announces itself by replacing a marker file, which holds none of the
+     * stored data. That process needs more than a millisecond before it modifies any other file. A write within that
+     * millisecond therefore cannot damage anything that the new owner has written.
      */
     void checkUnlessRecent() throws IOException {
         throwIfLost();

@@ -100,8 +100,8 @@ public final class Handshakes implements AutoCloseable {
      *
      * <ul>
      *   <li>The peer runs the first release of Elastickv. The peer then closes the second connection too.
-     *   <li>The peer closed the first connection because it was shutting down. By now the peer has closed its port, so
-     *       the second attempt to connect fails. The failure tells the caller at once that the peer is gone.
+     *   <li>The peer hung up because it was shutting down. By now the peer has stopped listening on its port, so
+     *       connecting again fails. The caller thus learns at once that the peer is gone.
      * </ul>
      *
      * @param conflict the reason why this node cannot talk to a node of the first release

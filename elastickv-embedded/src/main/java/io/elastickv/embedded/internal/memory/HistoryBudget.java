@@ -23,9 +23,10 @@ public record HistoryBudget(long capacityBytes, long freeBytes, int nodes) {
     private static final long MAX_RESERVED_BYTES = 4 << 20;
 
     /**
-     * A shard's watch history (recent changes kept for watches) may use this fraction of the memory available for it.
-     * For example, with 100 MB available, the limit is 85 MB. Every change of the limit costs a log entry. The margin
-     * avoids such a change when the available memory shrinks only a little.
+     * The fraction of the available memory that is chosen as the size limit of a shard's watch history (the recent
+     * changes kept for watches). For example, with 100 MB available, the limit is set to 85 MB. That limit still fits
+     * if the available memory later drops to 90 MB, so it can stay as it is. The margin is worthwhile because every
+     * change of the limit costs a log entry.
      */
     private static final double TARGET = 0.85;
 

@@ -62,8 +62,9 @@ public final class MemoryGuard {
     /**
      * The amount of data that was stored when the process came near its memory limit.
      *
-     * <p>A full node has room again once it stores clearly less data than {@code ceilingBytes}. The check uses the
-     * amount of data instead of the process size, because the process may not shrink when data is deleted.
+     * <p>A full node normally accepts writes again once it stores clearly less data than {@code ceilingBytes}. For
+     * example, a node that became full with 10 GB of data has room again below 9 GB. The check uses the amount of data
+     * instead of the size of the process, because the process may not shrink when data is deleted.
      */
     private long ceilingBytes = Long.MAX_VALUE;
 

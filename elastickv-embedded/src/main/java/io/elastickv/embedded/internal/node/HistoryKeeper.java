@@ -128,9 +128,10 @@ final class HistoryKeeper {
             if (canLimit) {
                 limit(shard, slot, route.replicas(), budget.shareBytes(shard.limits.slots(), allSlots, shards.size()));
             } else if (isDue(shard, shard.usage.nextExpiryMillis())) {
-                // Expired watch registrations must be removed even before cluster version 3, which introduced the
-                // LimitHistory command. A shard removes expired registrations after every write command. So send a
-                // write that changes nothing: a command to evict an empty list of keys.
+                // A watch registration has expired, and a shard removes expired registrations only after it applies a
+                // write command. On an idle shard, this class must therefore send a command. The usual choice,
+                // LimitHistory, needs cluster version 3, which is not active yet. So send a write that changes nothing:
+                // an eviction of no keys.
                 send(shard.host, slot, new Command.EvictExpired(List.of()), LimitHistory.UNLIMITED);
             }
         }

@@ -20,8 +20,9 @@ public interface FreezeCallback {
      * Called when the freeze has failed, so that the group is not holding back proposals. Either the group refused the
      * request to freeze, or the freeze ended early.
      *
-     * <p>This method is called at most once, and may be called before or after {@link #frozen}. Once the requester has
-     * ended the freeze with {@link ReplicaGroup#thaw}, this method is no longer called.
+     * <p>A freeze (a pause in the group's proposals) can fail before or after {@link #frozen} has reported that the
+     * pause is in effect. In both cases, {@code broken} is called at most once. It is never called after the freeze has
+     * been ended normally with {@link ReplicaGroup#thaw}.
      */
     void broken(String reason);
 }

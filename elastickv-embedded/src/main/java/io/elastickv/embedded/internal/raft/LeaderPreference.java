@@ -137,9 +137,9 @@ final class LeaderPreference {
             }
         }
         if (handBackAtNanos != NEVER && !preferredWasAway && preferredLeads()) {
-            // The preferred leader already leads and has not been away, so cancel the timer for handing the leadership
-            // back. The timer is running only because it starts when this replica is created. If the preferred leader
-            // later steps down, the placement driver has asked for that transfer, and the timer must not undo it.
+            // The group's preferred node is already the leader and has never been unreachable, so cancel the timer that
+            // hands the leadership back to it. The timer is running only because it starts when this replica is
+            // created. If the leadership were now moved to this replica on purpose, the timer would undo that move.
             handBackAtNanos = NEVER;
         }
         if (handBackAtNanos != NEVER && nowNanos - handBackAtNanos >= 0) {
@@ -154,9 +154,9 @@ final class LeaderPreference {
 
     private void handBack() {
         if (core.role() != Role.LEADER || selfNode.equals(preferredNode)) {
-            // This replica has no leadership to hand back to the preferred leader, so cancel the hand-back timer. If
-            // another replica is the leader, that replica starts its own timer when it learns that the preferred
-            // leader's node is reachable.
+            // Cancel the timer that returns the leadership to the group's preferred node. This replica has nothing to
+            // do, because it is not the leader or is itself on the preferred node. If another replica is the leader,
+            // that replica starts its own timer when it sees that the preferred node is reachable.
             handBackAtNanos = NEVER;
             return;
         }

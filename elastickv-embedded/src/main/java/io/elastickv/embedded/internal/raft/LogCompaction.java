@@ -35,13 +35,16 @@ final class LogCompaction {
      * <ul>
      *   <li>If {@link GroupCheckpoints#keepOnlyNewest} has verified the newest checkpoint, the entries up to that
      *       checkpoint are discarded.
-     *   <li>If the newest checkpoint is unverified, only the entries up to the oldest checkpoint are discarded. If the
-     *       unverified checkpoint is the only one, nothing is discarded.
+     *   <li>If the newest checkpoint has not been read back and checked yet, it might be damaged, so the replica must
+     *       stay able to recover without it. Only the log entries that the oldest checkpoint covers are then discarded.
+     *       If there is no older checkpoint, no entries are discarded.
      *   <li>If an active follower still needs any of the entries to be discarded, the whole compaction is skipped.
      * </ul>
      *
-     * @param pressing whether the log urgently has to stop growing. If true, entries are discarded even if followers
-     *     still need them. In addition, a checkpoint that covers the whole log is trusted without verification.
+     * @param pressing whether the log urgently has to stop growing. If true, this method drops two precautions in order
+     *     to free space. It discards entries even if followers still need them. And if the newest checkpoint covers the
+     *     whole log, it discards all entries without waiting for that checkpoint to be read back and checked for
+     *     damage.
      */
     void compact(boolean pressing) {
         List<Snapshot> kept = checkpoints.kept();

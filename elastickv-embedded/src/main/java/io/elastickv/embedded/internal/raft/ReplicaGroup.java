@@ -233,8 +233,8 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
     }
 
     /**
-     * Returns the exception that stopped this replica if the replica's data is no longer valid, or null if its log and
-     * state can be reused. Thread-safe.
+     * Returns the exception with which this replica stopped on finding that its data is no longer valid. Returns null
+     * if that has not happened, in which case the replica's log and state can be reused. Thread-safe.
      *
      * <p>After a data loss, the rest of the group may continue without entries that this replica considers committed.
      * This replica's log and state are then invalid, and must be discarded before the replica is reopened.
@@ -478,8 +478,9 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
             carryOutAll(batch);
             Incoming incoming = checkpoints.takeIncoming();
             if (incoming != null) {
-                // Install the snapshot only now, after the Raft core's earlier log writes have been added to the batch.
-                // Installing adds a log record too, and the records must be in the same order as the events.
+                // Install a received snapshot only after the call above has queued the Raft core's pending log writes.
+                // Installing queues a log record too. The pending writes stem from events before the installation, so
+                // they must reach the log first.
                 install(incoming, batch);
                 carryOutAll(batch);
             }

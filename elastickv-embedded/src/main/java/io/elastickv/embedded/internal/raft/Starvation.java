@@ -30,9 +30,9 @@ final class Starvation {
     /**
      * How long the event loop still counts as starved of CPU time after a measurement has detected starvation.
      *
-     * <p>Starvation is remembered for a while because a measurement can miss it. For example, a thread may wait for a
-     * CPU on its return from a blocking system call. That wait is indistinguishable from the call itself, so it is not
-     * counted.
+     * <p>After detecting a shortage of CPU time, the event loop assumes for a while that the shortage continues,
+     * because a measurement can miss it. For example, a thread may have to wait for a CPU at the end of a blocking disk
+     * write. That wait looks like part of the write, so it is not counted as waiting for a CPU.
      */
     private static final long LASTING_NANOS = TimeUnit.SECONDS.toNanos(2);
 

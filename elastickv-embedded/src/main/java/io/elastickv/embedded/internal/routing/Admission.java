@@ -28,9 +28,10 @@ final class Admission {
      * The maximum number of patient operations in flight. A patient operation is one that waits in a queue when a limit
      * is reached, instead of being rejected.
      *
-     * <p>This limit on operations in flight is high enough to keep all shards busy. It is also low enough that a
-     * started operation finishes soon. An operation that times out is therefore usually still queued. In that case, the
-     * caller can be sure that the operation had no effect.
+     * <p>The limit is high enough to keep all shards busy, but low enough that an operation finishes soon after it has
+     * been sent. Under overload, operations thus spend most of their time waiting on this node, before they are sent,
+     * and usually time out there. The caller of an operation that was never sent can be sure that the operation had no
+     * effect.
      */
     private static final int MAX_PATIENT = 4096;
 
@@ -154,9 +155,10 @@ final class Admission {
     /**
      * Fails the queued operations whose deadline has passed, and then admits the queued operations that fit.
      *
-     * <p>This method admits operations that a race has left in the queue. Normally, each finishing operation admits the
-     * queued operations. However, an operation that is about to be rejected briefly counts as in flight. If another
-     * operation finishes at that moment, the node still looks full and nothing is admitted.
+     * <p>Checking the queue here is a safety net, because a race can leave an operation queued although there is
+     * capacity. Normally, an operation A that finishes starts the next queued operation. However, a new operation B is
+     * counted before the limit is checked, and is subtracted again if it does not fit. If A finishes while B is briefly
+     * counted, the node still looks full, and A starts nothing.
      */
     void expire(long nowNanos) {
         List<Waiting> expired = new ArrayList<>();

@@ -87,9 +87,10 @@ final class AnswerHandler implements Attempts.Outcomes {
         operation.ticket = ticket;
         failures.note(operation, Status.WAITING, client.lastAsked());
         if (ticket == WaitTerms.NO_TICKET) {
-            // The operation's deadline is near, so the leader has not reserved a place (a ticket) for the operation in
-            // its wait queue. Do not send another attempt, and let the operation fail at the deadline. Another attempt
-            // could time out, and the caller would then not know whether the operation had an effect.
+            // The operation is still blocked, and the leader has dropped it from the wait queue because its deadline is
+            // near. Wait for the deadline without sending the operation again, so that it fails with a known outcome.
+            // Another attempt could still be unanswered at the deadline, and the caller would then not know whether the
+            // operation had an effect.
             client.retryIn(operation, operation.deadlineNanos - client.loop().nowNanos());
         } else {
             boolean large = operation instanceof ShardOperation.Write write && write.sendingBytes > 0;
@@ -175,9 +176,12 @@ final class AnswerHandler implements Attempts.Outcomes {
     }
 
     /**
-     * Advances the time in the shard's log, and then repeats a query. Called when the query has found a key that has
-     * expired by the leader's clock, but not by the latest timestamp in the log. Without the new log entry, a replica
-     * with a slower clock could still return the key later.
+     * Writes a timestamp to the shard's log so that a key counts as expired on all replicas, and then repeats the query
+     * that found the key.
+     *
+     * <p>A query may report a key as expired only after the shard's log has a timestamp at or after the expiry time.
+     * The leader's clock alone is not enough. A replica with a slower clock could otherwise return the key after a
+     * client had already seen it expire.
      */
     private void advanceTime(ShardOperation.Read read, long millis) {
         int asked = read.currentAttempt;

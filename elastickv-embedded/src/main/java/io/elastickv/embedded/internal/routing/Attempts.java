@@ -169,9 +169,9 @@ final class Attempts {
             endpoint.group().wake();
         }
         String target = replicas.leaderOrNext(leader, write);
-        // The target node may not be the leader. If this node knows the leader, ask the target to relay the command
-        // there. If not, it is better that the target refuses the command and names the leader, because later commands
-        // can then go directly to the leader.
+        // If this node knows the leader but cannot reach it, the target is another replica, which is asked to relay the
+        // command. If this node does not know the leader, do not ask for relaying. A target that is not the leader then
+        // refuses the command and names the leader, so that later commands can go there directly.
         boolean relayed = leader != null && !target.equals(leader);
         write.asked = relayed ? null : target;
         byte[] request = RouterProtocol.request(

@@ -61,9 +61,10 @@ final class BlockedQuery implements LockRequest.Caller, QueryReply {
     @Override
     public void answered(QueryResult result) {
         unlessDropped(() -> {
-            // A query that is still blocked normally waits again. There is one exception: the same transaction has
-            // blocked the query twice in a row, and the lock table does not know that transaction. The table could
-            // never wake the query in that case, so return the result "blocked" to the caller.
+            // A query that is still blocked normally waits until the lock table reports that the blocking transaction
+            // has ended. That report cannot come for a transaction that the table does not know. If such an unknown
+            // transaction has blocked the query twice in a row, return "blocked" to the caller instead of rerunning the
+            // query endlessly.
             if (result instanceof QueryResult.Blocked again
                     && (!again.equals(lastResult) || table.hasIntent(again.blocker()))) {
                 await(again);

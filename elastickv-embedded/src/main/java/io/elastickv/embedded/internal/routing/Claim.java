@@ -14,8 +14,9 @@ import java.util.List;
  * @param shard the shard's ID
  * @param epoch the ownership epoch, which increases when the shard's slots change
  * @param slots some or all of the slots that the shard owns
- * @param replicas the nodes that are known to have a replica of the shard. If the list is empty, the router assumes the
- *     same nodes as for the shard that previously owned the first slot.
+ * @param replicas the nodes that are known to have a replica of the shard. If the list is empty and the shard is new to
+ *     the router, the router has to guess. It looks up which shard has so far owned the first slot in {@code slots},
+ *     and uses that shard's nodes.
  */
 public record Claim(int shard, long epoch, List<SlotRange> slots, List<String> replicas) {
 

@@ -88,8 +88,9 @@ final class ClientSession {
     }
 
     /**
-     * Opens a session in advance at another shard, which has taken over some of this shard's slots. Does nothing unless
-     * this node has an open session at this shard.
+     * Opens the session {@code next} in advance, so that the first write to a new shard need not wait for a session.
+     * Called when the new shard has taken over slots from the shard of this session. Does nothing unless this session
+     * is open.
      */
     void prepare(ClientSession next) {
         if (window.isOpen()) {
@@ -224,9 +225,11 @@ final class ClientSession {
     }
 
     /**
-     * Releases the sequence number of a command that has definitely not been applied. A session can have only a limited
-     * span of numbers in flight, so a repeatedly rejected command that kept its number would delay newer commands. Call
-     * this method only after every attempt with that number has been answered.
+     * Takes the sequence number away from a command that has definitely not been applied, so that a retry gets a new
+     * number. The caller must first have received an answer to every request that was sent with the old number.
+     *
+     * <p>A session's newest sequence number may be only a limited distance ahead of its oldest unanswered number. If a
+     * command kept its number while it was rejected again and again, it would therefore delay newer commands.
      */
     void giveBack(ShardOperation.Write write) {
         if (write.home == this) {
@@ -238,9 +241,10 @@ final class ClientSession {
     }
 
     /**
-     * Prepares to redirect a command to another shard. If the command may already have been applied, the command keeps
-     * its sequence number, so that the other shard can detect a duplicate. If the command was certainly not applied,
-     * the command gives its sequence number back to the session.
+     * Prepares to redirect a command to the shard that has taken over the command's slot. A command that may already
+     * have been applied keeps its sequence number. The new shard has a copy of this session's results, and recognizes a
+     * duplicate by that number. A command that was certainly not applied cannot be a duplicate, so it leaves this
+     * session and gets a new number at the new shard.
      */
     void sendAway(ShardOperation.Write write) {
         if (!write.maybeApplied) {

@@ -16,9 +16,9 @@ import java.util.concurrent.TimeUnit;
  *
  * <ul>
  *   <li>A prepare or commit request never waits for an older transaction, because the request's own transaction may
- *       hold locks. The request may wait only for the prepare, the commit or the prepared writes of a younger
- *       transaction. Since these waits always go from older to younger, they cannot form a cycle. All other kinds of
- *       requests can therefore safely wait for a prepare or commit.
+ *       hold locks. The request may wait only for a younger transaction that is preparing, prepared or committing.
+ *       These waits always go from older to younger, so they cannot form a cycle. Other kinds of requests can safely
+ *       wait for a prepare or commit, because a prepare or commit never waits for them.
  *   <li>A transaction normally locks its keys shard by shard, from the lowest slot to the highest. If a transaction
  *       requests a lock out of this order, the request never waits for another transaction's key lock.
  *   <li>A plain write holds no locks, only a place in the queue. A plain write may therefore wait for any other
@@ -143,9 +143,9 @@ final class Conflicts {
                 waiter = readers.predecessor(request);
             }
             if (waiter != null) {
-                // Each write has a maximum waiting time. A write that is still queued after that time is blocked by a
-                // prepared transaction, and must not hold up later writes. A later write therefore waits behind an
-                // earlier write only until the earlier write's waiting time is used up.
+                // A write B waits behind an earlier write A only until A has used up its maximum waiting time
+                // (PATIENCE_NANOS). If A is still queued after that time, A is blocked by a prepared transaction. That
+                // transaction might not conflict with B at all, so A must not hold up B any longer.
                 long maxNanos = locks || waiter.kind.isLock() ? patienceNanos : patienceLeft(waiter, nowNanos);
                 if (maxNanos > 0) {
                     return new WaitFor(waiter, maxNanos);

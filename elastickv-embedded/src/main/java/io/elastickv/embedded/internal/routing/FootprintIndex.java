@@ -100,8 +100,8 @@ final class FootprintIndex {
         for (NavigableMap<Long, LockRequest> queue : conflictingQueues(request.footprint)) {
             found = later(found, queue, before, foreign);
         }
-        // These queues hold all requests for ranges in the same slots, including ranges that do not overlap this
-        // request. Check each of them for a real conflict.
+        // Requests for key ranges are indexed only by slot, not by key. A range in the same slot as this request need
+        // not overlap the request's keys, so test each range request for an actual conflict.
         for (NavigableMap<Long, LockRequest> queue : rangeQueues(request.footprint)) {
             found = later(found, queue, before, foreign.and(other -> other.footprint.conflictsWith(request.footprint)));
         }

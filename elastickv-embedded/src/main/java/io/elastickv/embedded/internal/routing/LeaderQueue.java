@@ -250,18 +250,22 @@ final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
         }
 
         /**
-         * Handles a command whose transaction has lost a conflict and must give up. If the client has sent
-         * {@link WaitTerms} (its conditions for waiting), the client gets a special conflict response. An older client,
-         * of cluster version 2, sends no {@code WaitTerms} and understands only ordinary command results. For an older
-         * client, there are two cases:
+         * Answers a command that conflicts with another transaction and is not allowed to wait. A client that has sent
+         * {@link WaitTerms} with the command is simply told of the conflict.
+         *
+         * <p>A client that sends no {@code WaitTerms}, such as an older client (cluster version 2), can be answered
+         * only with an ordinary command result. If such a client's command runs into a conflict, the handling depends
+         * on the command:
          *
          * <ul>
-         *   <li>A prepare command of two-phase commit gets the result {@code Blocked} and is not proposed to the Raft
-         *       log. The client then aborts the transaction in all slots. If an earlier attempt of the same command was
-         *       applied, the abort undoes that attempt too.
-         *   <li>Any command except a transaction's prepare command is proposed to the Raft log despite the conflict.
-         *       The command may be a retry whose earlier attempt was already applied. Its true result is known only
-         *       when the new log entry is applied.
+         *   <li>If the conflicting command is a {@code Prepare} (the first phase of a commit), the leader answers
+         *       {@code Blocked} without proposing the command. This answer is safe even if the command is a retry that
+         *       was already applied once. The client reacts by aborting the whole transaction, which also undoes the
+         *       earlier {@code Prepare}.
+         *   <li>If the command is not a {@code Prepare}, the leader proposes it even though it conflicts with another
+         *       transaction. The command may be a retry that has already succeeded once, so reporting a failure could
+         *       be wrong. The state machine detects such a duplicate when it applies the log entry, and returns the
+         *       original result.
          * </ul>
          */
         @Override

@@ -118,9 +118,8 @@ final class LockTable {
                         .forEach(blocker -> blocking.add(blocker.transaction()));
             }
         }
-        // Also add every transaction for which a query is waiting. The loop above can miss these transactions: it
-        // checks only the keys that a request lists (its footprint), and a query does not always list the key on which
-        // it is blocked.
+        // Also add every transaction that a query is waiting for. The loop above finds blocking transactions by the
+        // keys that each request declares, but some queries do not declare which keys they read.
         intentWaiters.forEach((transaction, waiters) -> {
             if (waiters.stream().anyMatch(waiter -> waiter.kind == Kind.READ)) {
                 blocking.add(transaction);
@@ -149,9 +148,10 @@ final class LockTable {
     }
 
     /**
-     * Lets a query wait for the prepared transaction that has blocked the query. When the transaction has released its
-     * locks, the query's caller is told to proceed. The caller must then call this method again if the query is blocked
-     * again, and must call {@link #remove} otherwise.
+     * Queues a query that has run into the locks of a prepared transaction. When the transaction has released its
+     * locks, the table invokes the query's callback, which runs the query again. The query keeps its place in the table
+     * during that run. Afterwards, the callback must call either {@link #remove} if the query has finished, or this
+     * method if the query was blocked again.
      *
      * <p>Most queries succeed after one wait. If a query is blocked a second time, new transactions on the query's keys
      * must wait behind the query. Otherwise a series of overlapping transactions could block the query forever.
@@ -193,9 +193,9 @@ final class LockTable {
     }
 
     /**
-     * Releases the key locks that a finished transaction attempt holds in this shard. Also refuses the attempt's
-     * waiting lock requests and prepare requests (the first phase of a commit) that have the same ID. If those requests
-     * were granted later, nobody would release their locks.
+     * Releases the key locks that a transaction holds in this shard, after the transaction's current attempt has ended.
+     * If lock requests or prepare requests with the transaction ID {@code attempt} are still queued, they are refused.
+     * Granting them later would create locks that nobody releases.
      */
     void unlock(TransactionId attempt) {
         List.copyOf(conflicts.locksOf(attempt)).forEach(this::discard);
@@ -269,9 +269,10 @@ final class LockTable {
     }
 
     /**
-     * Wakes the requests that wait for a transaction which has released its locks. This method is called while a
-     * command is being applied, so the requests do not proceed immediately. The requests proceed during the next call
-     * that changes the table.
+     * Marks the requests that were waiting for {@code transaction} as ready, because the transaction has released its
+     * locks. The requests are not run here, because this method is called while the state machine is in the middle of
+     * applying a command. They run the next time that the table processes its queue, for example in {@link #submit} or
+     * {@link #remove}.
      */
     void intentRemoved(TransactionId transaction) {
         Set<LockRequest> waiters = intentWaiters.remove(transaction);

@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
  * Assigns two numbers to each request of a {@link LockTable}: the request's position in the queue, and a ticket with
  * which a retry can take over that position. Not thread-safe.
  *
- * <p>Requests are normally queued in arrival order. A transaction's lock request is an exception, and is queued as if
- * it had arrived when the transaction began. Without this exception, a transaction would hold locks in one shard while
- * waiting at the back of the next shard's queue.
+ * <p>Requests wait in arrival order, except that a transaction's lock request is placed as if it had arrived when the
+ * transaction began. The exception shortens the time for which locks are held. Suppose that a transaction has locked
+ * keys in shard A and now needs a key in shard B. If it had to wait at the back of B's queue, it would keep the keys in
+ * A locked all that time.
  */
 final class QueueOrder {
     private final NavigableMap<Long, LockRequest> bySequence = new TreeMap<>();

@@ -171,8 +171,8 @@ public final class Requests {
      * moved to another shard, the route table is updated and the result is {@link QueryResult.WrongShard}. Must be
      * called through {@link #whenOpen}.
      *
-     * @param dividedBy the route table that the caller used to group the slots by shard, or null if the query does not
-     *     depend on which slots the shard owns
+     * @param dividedBy the route table that the caller used to choose {@code owner} as the shard for the query's slots.
+     *     Pass null if the query does not depend on which slots the shard owns, as with a query for a random key.
      */
     public void readOfSeveral(
             @Nullable RouteTable dividedBy,

@@ -45,8 +45,9 @@ final class RouteBook {
     /**
      * Records the given claims.
      *
-     * @return whether any slot has a new owner or a later epoch (ownership version). A later epoch matters even if the
-     *     owner is the same. This node passes its routes on, and other nodes ignore a route whose epoch is too old.
+     * @return whether any slot has a new owner or a later epoch (ownership version). A later epoch counts as a change
+     *     even for the same owner, because this node shares its route table with other nodes. If the table kept the old
+     *     epoch, those nodes could dismiss a correct route as outdated.
      */
     boolean learn(Collection<Claim> claims) {
         boolean changed = false;
@@ -79,8 +80,9 @@ final class RouteBook {
         while (slot <= range.last()) {
             OwnedRun run = at(slot);
             int last = Math.min(run.last(), range.last());
-            // If the epochs are equal, the earlier claim stays. Two shards never claim a slot in
-            // the same epoch, and a repeated claim must not count as a change.
+            // Replace the known owner only if the new information has a later epoch (ownership version). A slot has
+            // only one owner in each epoch, so the same epoch means that the information is a repetition, which must
+            // not count as a change.
             if (run.owner() == null || run.epoch() < epoch) {
                 changed = true;
                 if (run.first() < slot) {

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 public final class RouteTable {
 
     /**
-     * A range of consecutive slots with the owning shard. The epoch is the version of the shard's slot assignment in
-     * which the shard owned the range.
+     * A range of consecutive slots and the shard that owns them. The {@code epoch} tells how recent this information
+     * is. An epoch is a version number that increases whenever a shard gains or loses slots.
      */
     public record Run(int first, int last, ShardRoute owner, long epoch) {
 

@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
  * reaches a limit. A single command that stays unanswered for a long time can therefore make the session full and block
  * all new commands.
  *
- * <p>To keep new commands from being blocked, a full session is replaced by a new session if only a few of its commands
- * are unanswered. The old session ends when its last command finishes.
+ * <p>If a session can issue no more sequence numbers only because a few old commands are still unanswered, the client
+ * opens a new session for its new commands. The old session stays in use for the old commands, and ends when the last
+ * of them finishes.
  */
 final class SessionWindow {
 
@@ -30,20 +31,21 @@ final class SessionWindow {
      */
     private static final int MAX_COMMANDS = 16_384;
     /**
-     * The number of extra sequence numbers that are reserved for commands that release locks. A session is full when
-     * its commands in flight span all normal sequence numbers. Those commands may be waiting for locks, so releasing
-     * the locks must still be possible.
+     * How many sequence numbers beyond {@link #MAX_COMMANDS} a session may issue to commands that release locks. Writes
+     * that are waiting for a lock could otherwise use up all available numbers. The command that releases the lock
+     * would then get no number, and the writes would stay blocked.
      */
     private static final int RESERVED_COMMANDS = 4_096;
     /**
-     * A full client session is replaced by a new session only if fewer than this many of its commands are unanswered. A
-     * session is full when the sequence numbers of its oldest unanswered command and its newest command are too far
-     * apart.
+     * A full session is replaced by a new session only if fewer than this many of its commands are unanswered. A
+     * session is full when its newest sequence number is too far ahead of its oldest unanswered number. A single slow
+     * command can thus fill a session, and a new session lets later commands get past that command.
      */
     private static final int FEW_COMMANDS = MAX_COMMANDS / 2;
     /**
-     * The maximum number of replaced sessions that may still have commands in flight. This limit also bounds the number
-     * of results that the state machine keeps.
+     * The maximum number of old sessions that may still have unanswered commands after this node has switched to a
+     * newer session. The shard stores command results for each of these sessions in order to answer retries, so the
+     * limit also bounds the number of stored results.
      */
     private static final int MAX_REPLACED = 8;
 
@@ -235,9 +237,9 @@ final class SessionWindow {
      * Returns the acknowledgment to send with a write. The shard may discard the results of all sequence numbers below
      * the returned number.
      *
-     * <p>The returned number belongs to the oldest write in the same session that still awaits a response. It never
-     * exceeds the sequence number of {@code write}. If the session has been lost, the method returns 0, so that the
-     * shard discards nothing.
+     * <p>The result is the sequence number of the session's oldest unanswered write, because the client may still retry
+     * that write. The result never exceeds the sequence number of {@code write}. If the session has been lost, the
+     * method returns 0, so that the shard keeps all stored results.
      */
     long ackedBelow(ShardOperation.Write write) {
         Place oldest = write.place == null ? null : write.place.session.places.peek();

@@ -17,14 +17,17 @@ import org.jspecify.annotations.Nullable;
  * <p>If this node has a replica of the shard, the client runs on that replica's event loop. A command for a local
  * leader then needs only one handoff between threads.
  *
- * <p>If an operation's slot moves to another shard, the operation continues at the new shard (ADR 0014). A command that
- * has certainly not been applied gets a new sequence number there.
+ * <p>If an operation's slot moves to another shard, the operation continues at the new shard (ADR 0014). Each command
+ * carries a session ID and a sequence number, by which a shard detects duplicates. A command that the old shard has
+ * certainly not applied cannot be a duplicate, so it is numbered afresh in this node's session with the new shard.
  *
  * <p>If a command may already have been applied, the command goes to the new shard with its old session and sequence
  * number. The new shard has a copy of the session's results, so it recognizes a duplicate.
  *
- * <p>A command that has moved to another shard still counts as unanswered in its old session, until the command ends.
- * Otherwise the session could tell a shard to discard the command's stored result too early.
+ * <p>A command that is redirected from shard A to shard B with its original sequence number stays registered as
+ * unanswered in this node's session with A. The session regularly reports which commands have been answered, and a
+ * shard then discards their stored results. If the session reported the redirected command too early, a retry of that
+ * command would no longer find its result.
  */
 final class ShardClient implements EventLoop.Ticker {
 

@@ -10,8 +10,9 @@ import io.elastickv.embedded.internal.command.TransactionCommand;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operation in progress. The client of the operation's current shard owns the object and uses it on that client's
- * event loop. If the slot moves to another shard, the object is handed to that shard's client.
+ * A read or write in progress. At any time, the object belongs to the one {@link ShardClient} that is sending the
+ * operation, and is used on that client's event loop. If the operation's slot moves to another shard, the object is
+ * handed to the {@code ShardClient} for that shard.
  */
 abstract class ShardOperation {
 
@@ -96,8 +97,9 @@ abstract class ShardOperation {
         /** Whether an earlier attempt has an unknown outcome. */
         boolean maybeApplied;
         /**
-         * Whether the command must be proposed even if the leader sees a conflict. An earlier attempt may have been
-         * applied, so only the log can give the true result.
+         * Whether the leader must append this command to the log instead of rejecting it because of a conflict with
+         * another transaction. The flag is set for a retry whose earlier attempt may already have succeeded, so that a
+         * rejection could be wrong. Only the state machine can recognize the duplicate and return the original result.
          */
         boolean needsResultFromLog;
         /**
@@ -112,9 +114,10 @@ abstract class ShardOperation {
         @Nullable
         ClientSession home;
         /**
-         * A shard may discard the results of the commands in this command's session whose sequence numbers are below
-         * this limit. The session normally computes the limit. When this command moves to another shard, the current
-         * limit is saved here, and each attempt at the new shard sends the saved limit.
+         * A saved copy of the session's acknowledgement, which tells a shard that it may discard the results of all
+         * commands below this sequence number. Each attempt normally gets the current number from the session. A
+         * command that has moved to another shard can no longer access its session. The number is therefore saved here
+         * at the time of the move, and all later attempts send the copy.
          */
         long ackedBelow;
         /** The command's position in its session. Only the event loop of {@link #home} uses this field. */
@@ -145,9 +148,10 @@ abstract class ShardOperation {
     /** A query. */
     static final class Read extends ShardOperation {
         /**
-         * The query to send. A range query may find a key that has expired by the leader's clock, but not by the latest
-         * timestamp in the shard's log. The client then writes a later timestamp to the log and retries. For the retry,
-         * this field is replaced by a copy of the query that checks expiry as of that timestamp.
+         * The query to send. A range query may find a key that has expired by the leader's clock, but not yet by the
+         * latest timestamp in the shard's log. The client then writes a newer timestamp to the log and retries. For the
+         * retry, this field is replaced by a copy of the query that judges expiry by that timestamp, so that the retry
+         * does not keep finding newly expired keys.
          */
         Query query;
         /** The maximum age of the answer: 0 for a linearizable read, and {@link Long#MAX_VALUE} for any age. */

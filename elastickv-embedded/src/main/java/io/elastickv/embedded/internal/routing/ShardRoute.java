@@ -100,8 +100,8 @@ public final class ShardRoute {
     }
 
     /**
-     * Returns the shard's slots in ascending order. The list includes slots that the shard has lost if no claim of the
-     * new owner has arrived yet.
+     * Returns the shard's slots in ascending order, as far as this node knows. A slot that has moved to another shard
+     * stays in the list until this node learns of the slot's new owner.
      */
     public List<SlotRange> slots() {
         return slots;

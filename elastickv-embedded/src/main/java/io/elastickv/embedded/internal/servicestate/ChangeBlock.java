@@ -17,16 +17,17 @@ import java.util.UUID;
  * has two advantages:
  *
  * <ul>
- *   <li>A busy watch's blocks of changes nearly all end up in the same few high-numbered slots, so the amount of data
- *       in those slots stays steady. If blocks were spread over random slots, the storage engine would repeatedly grow
- *       and shrink each slot's table.
- *   <li>A merge moves a shard's slots to another shard, lowest slots first. A block is stored in the highest slot that
- *       its changes belong to. By the time the block moves, the slots of its other changes have therefore moved too. A
- *       moved block thus never contains changes of slots that stay behind.
+ *   <li>The amount of data in each slot stays steady. A block of a busy watch holds changes from many slots, so its
+ *       highest slot is nearly always near the top of the range. Those few slots receive new blocks as old blocks are
+ *       dropped. If blocks were stored in random slots, the storage engine would repeatedly grow and shrink each slot's
+ *       table.
+ *   <li>During a shard merge, a block of changes never moves to the other shard before the slots that the changes
+ *       belong to. For example, a block with changes of slots 3 and 9 is stored in slot 9. A merge moves the lowest
+ *       slots first, so slot 3 has already moved when the block moves.
  * </ul>
  *
- * <p>A block with a single change has the format of cluster version 2. A block with several changes has a longer key,
- * and requires cluster version 3.
+ * <p>A block that holds a single change is stored in the format of cluster version 2. A block that holds several
+ * changes needs additional fields in its key, and may be written only from cluster version 3 on.
  *
  * @param key the key of the system entry
  * @param first the position of the first change

@@ -210,9 +210,10 @@ final class ChangeLog {
     }
 
     /**
-     * Moves the changes of two logs into one new log, and flushes the new log to the store. Changes are stored in
-     * blocks, and a block is rewritten only if its positions overlap with a block of the other log. At most one block
-     * of each log is on the heap at a time.
+     * Moves the changes of two logs into one new log, in order, and flushes the new log to the store. As in a merge
+     * sort, the method works through both logs from the oldest change on, and holds at most one stored block of changes
+     * per log on the heap. A block is taken over as it is, unless its changes have to be interleaved with changes of
+     * the other log.
      */
     static ChangeLog merge(ChangeLog one, ChangeLog other) {
         one.flush();

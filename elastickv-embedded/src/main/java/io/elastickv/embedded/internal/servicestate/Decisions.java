@@ -36,9 +36,10 @@ public final class Decisions {
      * Returns the outcome of a transaction. If the transaction is undecided and {@code abort} is true, the transaction
      * is aborted first.
      *
-     * <p>A committed transaction looks undecided once its commit record has been deleted, and could then be aborted.
-     * Such an abort is harmless. The record is deleted only after all prepared writes have been applied, so the abort
-     * finds nothing to discard.
+     * <p>A late call can report "aborted" for a transaction that actually committed, because the record of a commit is
+     * eventually deleted. The wrong answer does no harm. A caller reacts to an abort by discarding the transaction's
+     * pending writes, and the record is deleted only when all those writes have been applied and none is left to
+     * discard.
      */
     public TransactionResult.Decided resolve(TransactionId id, boolean abort) {
         boolean committed = commits.containsKey(id);

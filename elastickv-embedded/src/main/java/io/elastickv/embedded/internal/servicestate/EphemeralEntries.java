@@ -33,9 +33,9 @@ final class EphemeralEntries {
     private final LockSessions sessions;
 
     /**
-     * The ephemeral entries whose deletion was postponed because a transaction had locked the key. Each entry is
-     * represented by its ended ticket, the record that tied the entry to a lock session. The map's keys are the storage
-     * keys of the tickets.
+     * The ephemeral entries that are due for deletion, but whose keys a transaction had locked when the deletion was
+     * tried. Each map value is the stored record ({@link StoredTicket}) that names the entry's key and the version to
+     * delete. The map key is the key under which that record is stored.
      */
     private final NavigableMap<byte[], StoredTicket> orphans = new ConcurrentSkipListMap<>(KeyInterval.order(false));
 
@@ -88,8 +88,9 @@ final class EphemeralEntries {
     }
 
     /**
-     * Deletes the ephemeral value of a ticket that has ended. If a transaction has locked the key, the deletion is
-     * postponed until the lock is released.
+     * Deletes an ephemeral entry because its owner has released it or the owner's session has ended. The {@code ticket}
+     * names the entry's key and version. If a transaction has locked the key, the deletion is postponed until the lock
+     * is released.
      */
     void end(StoredTicket ticket, Function<Command, CommandResult> data) {
         if (!delete(ticket, data)) {

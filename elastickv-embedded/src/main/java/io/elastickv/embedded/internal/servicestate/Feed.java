@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The recorded changes of one watch on a shard. A feed normally has one {@link History}.
  *
- * <p>After a shard merge, a feed (the recorded changes of one watch) can consist of several histories, each for
- * different slots. Each history holds all changes from some log position on. That starting position, called the floor,
- * may differ between histories that came from different shards.
+ * <p>After shards have merged, the changes of one watch may be kept in several {@link History} objects, one for each
+ * range of slots. The reason is that the former shards may have kept their changes for different lengths of time. Each
+ * {@code History} therefore has its own <em>floor</em>, which is the position after which no change is missing.
  */
 final class Feed {
     static final Changes UNWATCHED = new Changes(Changes.Status.UNWATCHED, List.of());
@@ -55,12 +55,13 @@ final class Feed {
      * Joins the histories of adjacent slot ranges. Each history is complete only from a certain position on, called its
      * floor.
      *
-     * <p>Histories with the same floor are always joined, because that loses no changes. Histories that came from the
-     * same merged shard usually have the same floor.
+     * <p>Two adjacent slot ranges are always joined if their recorded changes reach back to the same position, because
+     * no change is lost in that case. Ranges that a merge has brought from the same shard usually meet this condition.
      *
-     * <p>Each history holds the changes of one slot range from a start position on. If too many histories remain, the
-     * method also joins histories whose start positions differ. The joined history starts at the later position, so the
-     * earlier changes are lost. To lose few changes, the method first joins the pair whose start positions are closest.
+     * <p>If a watch has more than {@link #MAX_HISTORIES} slot ranges, even ranges whose recorded changes reach back to
+     * different positions are joined. For example, joining a range that reaches back to position 100 with one that
+     * reaches back to 130 gives a range that starts at 130. The changes between 100 and 130 can then no longer be read.
+     * To lose few changes, the method first joins the two ranges whose start positions are closest.
      */
     void joinHistories() {
         while (true) {

@@ -93,9 +93,9 @@ public final class Feeds {
     /**
      * Reads the watches from the store.
      *
-     * @param before the {@code Feeds} object that the new object replaces, or null. If {@code before} has watch
-     *     histories for slots that the shard still owns, those histories are reused instead of being read from the
-     *     store. The first slot of {@code before} must not be higher than the shard's new first slot.
+     * @param before the shard's previous {@code Feeds} object, or null. For slots that the shard already owned, the new
+     *     object takes the watch histories from {@code before} instead of reading them from the store. The shard's new
+     *     first slot must not be lower than its previous first slot.
      */
     Feeds(SystemEntries entries, Waiters waiters, @Nullable Feeds before) {
         this.entries = entries;

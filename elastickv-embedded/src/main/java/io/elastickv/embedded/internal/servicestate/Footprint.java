@@ -45,9 +45,10 @@ public record Footprint(
         /**
          * Returns whether a lock of this kind blocks readers at the given time.
          *
-         * <p>A shared lock normally admits readers, but blocks them once the locked key has expired. The transaction
-         * that holds the lock saw the key before the expiry, and relies on the key being present. That transaction must
-         * therefore finish before any reader sees the key as absent.
+         * <p>A shared lock blocks readers in only one case: the locked key's time to live has run out. The transaction
+         * that holds the lock read the key while it still existed, and its commit depends on that value. If a reader
+         * saw the key disappear first, the transaction would then commit on the basis of a key that is known to be
+         * gone. Readers therefore wait until the transaction has finished.
          */
         boolean blocksReaders(long nowMillis) {
             return exclusive || (expiresAtMillis != 0 && expiresAtMillis <= nowMillis);
@@ -120,9 +121,9 @@ public record Footprint(
     /**
      * Returns the keys that must be free of locks before a transaction's command of cluster version 2 can run.
      *
-     * <p>In cluster version 2, a get waits for other locks on its key just as a write does. This method therefore lists
-     * even the key of a get as needing exclusive access. However, the lock that the get then acquires does not block
-     * readers.
+     * <p>In cluster version 2, a get in a transaction waits for other transactions' locks on its key just as a write
+     * does. To cause this wait, the method marks even the key of a get as needing exclusive access. The marking affects
+     * only the wait: the lock that the get then takes does not block readers.
      */
     private static Footprint ofLegacyRequest(TransactionId owner, Command.AtomicBatch batch) {
         Footprint footprint = ofBatches(owner, List.of(batch), true);

@@ -87,8 +87,10 @@ final class History {
     History divideBefore(int slot) {
         History upper = new History(entries, keys, new CursorRange(slot, lastSlot, floor), expiresAtMillis);
         upper.usesBlocks = usesBlocks;
-        // Give the existing change log to the upper slots, and move only the changes of the lower slots into a new log.
-        // This usually moves fewer changes, because a shard merge repeatedly splits off a few of the lowest slots.
+        // The recorded changes must be divided between the slots below the boundary and the slots from the boundary on.
+        // Move the changes of the lower slots into a new container, and hand the existing container to the upper slots.
+        // The lower part is usually much smaller, because a shard that is being merged away gives up its slots a few at
+        // a time, lowest first.
         upper.changes = changes;
         changes = changes.removeSlotsBelow(slot);
         lastSlot = slot - 1;
@@ -98,8 +100,9 @@ final class History {
     }
 
     /**
-     * Adds the history of the following slots to this history. The joined history is complete only from the later of
-     * the two start positions (floors). A cursor between the two floors therefore becomes too old to resume from.
+     * Absorbs {@code next}, which holds the same watch's changes for the slots directly above this object's slots. The
+     * result reaches back only as far as both parts do. For example, if one part has all changes after position 100 and
+     * the other part all changes after 130, a subscriber can no longer resume from position 120.
      */
     void join(History next) {
         usesBlocks |= next.usesBlocks;
@@ -176,8 +179,8 @@ final class History {
     /**
      * Drops the oldest change and returns the number of freed bytes. The caller must call {@link #save} afterwards.
      *
-     * @param excessBytes the total number of bytes that the caller still has to drop from this history. This call may
-     *     drop several changes at once if they fit into that number.
+     * @param excessBytes the number of bytes that the caller still has to free. Changes are stored in blocks, and if
+     *     the oldest block is no larger than this number, the method drops the whole block instead of a single change.
      */
     long dropOldest(long excessBytes) {
         long before = changes.bytes();

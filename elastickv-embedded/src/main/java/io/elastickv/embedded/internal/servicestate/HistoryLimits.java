@@ -91,8 +91,9 @@ public final class HistoryLimits {
     }
 
     /**
-     * Removes the stored limits that a merge has brought along with the slots of another shard. Those limits belong to
-     * the nodes of the other shard.
+     * Removes the other shard's size limits for watch history after a shard merge. Those limits are stored in one of
+     * the merged slots, and so arrive together with the data. They do not apply here, because they were set by the
+     * nodes that hosted the other shard.
      */
     void removeMerged() {
         entries.keysFrom(entries.firstSlot + 1, ReservedKeys.HISTORY_LIMITS).forEach(entries::remove);

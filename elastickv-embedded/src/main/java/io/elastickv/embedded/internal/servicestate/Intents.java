@@ -32,9 +32,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread may look up the transaction that blocks a key or a range. All other methods must be called on the apply
  * thread.
  *
- * <p>A shared lock blocks readers once the locked key has expired, because the transaction that holds the lock relies
- * on the key being present. A query that looks up the blocking transaction must therefore pass the current time. That
- * time is the query's own read time or the latest timestamp in the shard's log, whichever is later.
+ * <p>A query must pass the current time when it asks whether a key is blocked, because the answer depends on whether
+ * the key has expired. If a transaction has read a key and holds a shared lock on it, other readers must not see the
+ * key expire before that transaction has finished. The time to pass is the query's own read time or the latest
+ * timestamp in the shard's log, whichever is later.
  */
 public final class Intents {
     private record KeyLock(Intent intent, Access access) {}
@@ -77,9 +78,10 @@ public final class Intents {
     }
 
     /**
-     * Registers a listener that is notified when a prepared transaction stops relying on a distributed lock. A
-     * transaction can require that certain locks are still held. When the transaction's part in a slot ends, the
-     * listener receives the key of each lock that this part required.
+     * Registers a listener that is notified when a transaction no longer needs a distributed lock to stay with its
+     * holder. A transaction can be conditional on a lock ("commit only if I still hold lock L"), and L cannot change
+     * hands while that transaction is prepared. When the transaction commits or aborts in L's slot, the listener
+     * receives the key of L.
      */
     void onFenceReleased(Consumer<byte[]> listener) {
         onRemoved(intent -> intent.batch().requirements().stream()

@@ -69,8 +69,8 @@ public final class Leases {
     }
 
     /**
-     * Takes over, from the previous state of the shard, how long each lease has been running. Otherwise a split, which
-     * replaces the state, would restart and thus extend the leases.
+     * Copies the elapsed time of each lease from {@code before}, the object that this object replaces after a shard
+     * split. Without the copy, a split would reset the timers to zero, and every lease would expire late.
      */
     public void continueFrom(Leases before) {
         sessions.continueFrom(before.sessions);
@@ -237,9 +237,12 @@ public final class Leases {
     }
 
     /**
-     * Updates how long each session has gone without a renewal. On the leader, also returns the commands that are now
-     * due, such as those that end expired sessions. Followers track the time too, so that a new leader does not restart
-     * and thus extend the leases.
+     * Updates how long each session has gone without a renewal, and returns the commands that the leader should now
+     * propose, such as those that end expired sessions.
+     *
+     * <p>Followers must call this method too, although they get no commands. A follower that becomes the leader then
+     * already knows how long each lease has run. If a new leader started counting from zero, the leases would expire
+     * late.
      *
      * @param nowNanos the node's monotonic clock, read after the last command was applied
      * @param clockMillis the clock with which this replica would stamp a command

@@ -10,8 +10,9 @@ import java.util.concurrent.TimeUnit;
  * Before aborting a transaction, the leader therefore appends an empty log entry, called a probe. Once the probe has
  * been applied, all earlier heartbeats have been applied too.
  *
- * <p>The leader also measures how long the empty log entry took. The slower the log is, the longer the leader keeps
- * waiting for a further heartbeat.
+ * <p>The slower the shard's log is, the longer the leader waits before it aborts a transaction whose coordinator has
+ * gone silent. The coordinator's signs of life (heartbeats) are log entries, so a slow log delays them. The leader
+ * measures the log's speed by timing an empty entry of its own.
  *
  * <p>If a transaction has kept other requests waiting for too long, the transaction is aborted even though its
  * heartbeats still arrive. This can happen when the commit is waiting for an unavailable shard.
@@ -44,17 +45,17 @@ public final class Liveness {
     private static final long MAX_STEP_MILLIS = 300;
 
     /**
-     * How long a shard's leader waits for a heartbeat before it suspects that a transaction's coordinator is gone.
-     * Heartbeats travel through the log and may merely be delayed there. To rule that out, the leader appends an empty
-     * entry and waits until the entry is applied. At its next periodic check, about two seconds after the last
-     * heartbeat, the leader can abort the transaction.
+     * How long a transaction's coordinator may be silent before the shard's leader takes the first step toward aborting
+     * the transaction. The coordinator's heartbeats are log entries, so one may just be waiting to be applied. The
+     * leader therefore appends an empty entry, which is applied only after all earlier heartbeats. If no heartbeat has
+     * appeared by then, the leader can abort at its next periodic check, after about two seconds of silence in total.
      */
     private static final long PROBE_AFTER_MILLIS = 1_750;
 
     /**
-     * Sets how long the leader waits for a delayed heartbeat, as a multiple of the log's latency. The latency is
-     * measured with an empty log entry (a probe). For example, if the probe took 100 ms, the leader waits another 400
-     * ms.
+     * The extra time that a silent coordinator gets before the leader aborts its transaction, as a multiple of the
+     * log's latency. The leader measures the latency by appending an empty log entry. For example, if that entry is
+     * applied after 100 ms, the coordinator has 400 ms more to show that it is alive.
      */
     private static final int PROBE_DURATIONS = 4;
 
@@ -103,9 +104,13 @@ public final class Liveness {
     /**
      * Creates the tracker for a committed transaction, in the shard that recorded the commit.
      *
-     * <p>A committed transaction cannot be aborted by mistake. If its heartbeats stop, the leader of the shard that
-     * recorded the commit therefore finishes the transaction without checking whether the heartbeats are merely
-     * delayed. The leaders of the transaction's other shards do make that check, and so act later.
+     * <p>If the coordinator of a committed transaction stops sending heartbeats, this shard's leader finishes the
+     * transaction in the coordinator's place. Finishing is harmless even if the coordinator is still alive, because the
+     * outcome is already fixed. The leader therefore skips the usual check of whether the heartbeats are merely
+     * delayed.
+     *
+     * <p>When a transaction's heartbeats stop, the shard that recorded the commit reacts first. The transaction's other
+     * shards react later, because they first check whether the heartbeats are merely delayed.
      */
     static Liveness ofCommit(long committedMillis) {
         return new Liveness(true, committedMillis);
@@ -187,9 +192,9 @@ public final class Liveness {
     }
 
     /**
-     * Records that the leader has stopped working on the transaction. Either an attempt to commit or abort the
-     * transaction has ended, or a probe has failed. A probe is an empty log entry that tests for delayed heartbeats. If
-     * the work is unfinished, a later {@link #check} restarts the work.
+     * Reports that a step which {@link #check} requested is no longer running, so that a later {@code check} can
+     * request the step again if necessary. Call this method after every {@link Action#RESOLVE} step, whether or not the
+     * step ended the transaction. Also call it after an {@link Action#PROBE} step that failed.
      */
     public void workEnded() {
         working = false;

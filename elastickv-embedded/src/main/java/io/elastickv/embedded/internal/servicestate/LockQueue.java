@@ -35,8 +35,9 @@ final class LockQueue {
     final NavigableMap<Long, StoredTicket> holders = new ConcurrentSkipListMap<>();
 
     /**
-     * The requests that have released the lock, but whose permits stay occupied until a prepared transaction that
-     * relies on the lock has finished. The map's key is the fencing token.
+     * The former holders whose permits cannot be granted to anyone else yet, by fencing token. A transaction can make
+     * its commit conditional on a holder's fencing token. If the holder releases the lock while such a transaction is
+     * prepared, the holder stays in this map until the transaction has finished.
      */
     final NavigableMap<Long, StoredTicket> draining = new TreeMap<>();
 

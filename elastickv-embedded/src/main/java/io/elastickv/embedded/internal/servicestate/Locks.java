@@ -22,13 +22,13 @@ import java.util.stream.Collectors;
 /**
  * Grants the locks and semaphores of a shard in the order of arrival.
  *
- * <p>A lock keeps two kinds of requests in separate queues. The lock's {@link TicketQueue} holds the older kind, which
- * cluster version 2 uses. The lock's {@link LockQueue} holds the newer kind, which belongs to a lock session. Both
- * kinds take their fencing tokens from the {@link TicketQueue}.
+ * <p>Each lock has two queues, because there are two formats of lock requests. In the old format (cluster version 2),
+ * each request has its own lease and is kept in a {@link TicketQueue}. In the new format, a request shares the lease of
+ * its client's session and is kept in a {@link LockQueue}. The {@code TicketQueue} issues the fencing tokens for both
+ * formats.
  *
- * <p>Lock requests in the format of cluster version 2 have no session. Once a lock has a request with a session, the
- * lock refuses new version 2 requests. All of its version 2 requests therefore arrived before its session requests, and
- * are ahead of them in the queue.
+ * <p>Lock requests in the old format are always served before those in the new format. Serving them first preserves the
+ * order of arrival, because a lock refuses further old-format requests while it has any new-format request.
  */
 final class Locks {
     /** The maximum number of session tickets that hold or wait for one lock. */
@@ -43,9 +43,9 @@ final class Locks {
     final NavigableMap<Name, LockQueue> queues = new ConcurrentSkipListMap<>();
 
     /**
-     * The time at which to check each lock again. A lock is listed if its waiters are queued behind old-style lock
-     * requests (those of cluster version 2). The time is the earliest expiry of these old-style requests, because a
-     * waiter may then get its turn.
+     * The time at which to check each lock again, by lock name. A waiter can be queued behind requests in the old
+     * format (cluster version 2), which expire at fixed times. The stored time is the earliest of these expiry times,
+     * because the waiter may then get its turn. A lock without such a waiter has no entry.
      */
     private final NavigableMap<Name, Long> recheckAtMillis = new TreeMap<>();
 
@@ -78,9 +78,9 @@ final class Locks {
         grant(queue);
         TicketQueue old = load(command.name());
         long oldPermits = occupiedPermits(queue.name, old);
-        // "free" ignores permits that their holder has released but that an unfinished transaction still relies on.
-        // Such permits become available when the transaction finishes, normally only a moment later. A request that
-        // needs these permits is therefore queued instead of refused, even if the caller asked not to wait.
+        // Permits that a holder has released count as "free" here, even if a prepared transaction still relies on them.
+        // Such permits can be granted only when that transaction finishes, but that normally takes just a moment. A
+        // request for them is therefore queued instead of refused, even if the caller asked not to wait.
         boolean free =
                 queue.waiters.isEmpty() && oldPermits + queue.heldPermits() + request.permits() <= request.capacity();
         long refusal = refusal(queue, old, request, free || command.waits());
@@ -193,9 +193,12 @@ final class Locks {
     }
 
     /**
-     * Reports the slots in which a waiter may now get its lock, because a request ahead of the waiter has expired. This
-     * method covers only one case: the waiter belongs to a lock session, and the expired request is in the format of
-     * cluster version 2.
+     * Reports the slots in which a waiter may now get its lock, because a request ahead of the waiter has expired by
+     * {@code clockMillis}.
+     *
+     * <p>This method covers only one case: a waiter in the new request format is queued behind an expired request in
+     * the old format (cluster version 2). A new-format request has no expiry time of its own, because it shares the
+     * lease of its client's session.
      */
     void findUnsettled(long clockMillis, IntConsumer slots) {
         recheckAtMillis.forEach((name, millis) -> {

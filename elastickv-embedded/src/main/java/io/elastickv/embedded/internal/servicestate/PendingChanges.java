@@ -11,9 +11,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * The changes that the current command has made and that are not yet recorded in the watches' histories. The changes
- * have to wait here because a command modifies keys inside a batch of the store. The entries of a history cannot be
- * written inside that batch.
+ * Buffers the key changes of the current command until they can be added to the watch histories (the recent changes
+ * that a shard stores for each watch). A command modifies keys inside an atomic write batch of the store. Storing a
+ * change in a history needs a write batch too, and batches cannot be nested.
  */
 final class PendingChanges {
     /**
@@ -25,9 +25,15 @@ final class PendingChanges {
 
     private record Pending(History history, KeyChange change) {
         /**
-         * Returns the sort key that orders the changes of one command. If the watch history stores changes in blocks,
-         * the sort key is the change's position, because a block needs its changes ordered by position. For any other
-         * history, the sort key is a constant, so that the changes keep their original order, as in cluster version 2.
+         * Returns the sort key that orders the changes of one command. The sort key depends on how the watch history
+         * stores changes:
+         *
+         * <ul>
+         *   <li>A history that packs several changes into one stored entry needs them ordered by position. The sort key
+         *       is {@link KeyChange#position}.
+         *   <li>A history that stores each change separately needs them in their original order, as in cluster
+         *       version 2. The sort key is a constant, so sorting leaves that order intact.
+         * </ul>
          */
         ChangePosition order() {
             return history.usesBlocks ? change.position() : ChangePosition.NOW;
@@ -70,9 +76,12 @@ final class PendingChanges {
     }
 
     /**
-     * Passes the current command's changes to {@code append}, and clears this object. A watch history that could not
-     * record one of the command's changes gets none of them. Each such history is passed to {@code restart} instead,
-     * after all calls of {@code append}.
+     * Hands over the buffered changes and empties this buffer. Each change is passed to {@code append}, together with
+     * the watch history that should store the change.
+     *
+     * <p>A watch history must not have gaps. If one of a history's changes was dropped because of
+     * {@link #MAX_PREVIOUS_BYTES}, the history's other changes are therefore skipped too. After all calls of
+     * {@code append}, that history is passed to {@code restart}, which resets the watch.
      */
     void drain(BiConsumer<History, KeyChange> append, Consumer<History> restart) {
         if (changes.size() > 1) {

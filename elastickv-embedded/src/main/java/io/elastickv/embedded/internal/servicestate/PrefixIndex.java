@@ -35,9 +35,9 @@ final class PrefixIndex<T> {
                 action.accept(candidate.getValue());
                 candidate = sorted.lowerEntry(prefix);
             } else {
-                // The candidate is not a prefix of the key. Continue at the part that both have in common: for the key
-                // "abz" and the candidate "abc", continue at "ab". No match is skipped. The search runs in descending
-                // order, so it has already passed the longer prefixes of the key, such as "abz".
+                // This loop walks backwards through the sorted prefixes, and has reached one that does not match the
+                // key. Jump back to the bytes that it has in common with the key. For example, for the key "abz", jump
+                // from "abc" to "ab". The skipped entries, such as "aba", cannot be prefixes of "abz".
                 candidate = sorted.floorEntry(Arrays.copyOf(key, common));
             }
         }

@@ -12,9 +12,11 @@ import io.elastickv.embedded.internal.command.KeyChange;
  */
 record RecordedChange(KeyChange change, long millis, int bytes) {
     /**
-     * The overhead that is added to each change's encoded size when the size of a history is calculated. The value is
-     * an upper bound for the change's objects and index entries. It determines when changes are dropped, so changing
-     * the value changes how the log is applied.
+     * The number of bytes that each recorded change counts toward a watch history's size limit, in addition to its
+     * encoded size. The number is an upper bound for the objects and index entries of one change.
+     *
+     * <p>Every replica must use the same value for this constant. A history drops changes when it exceeds its size
+     * limit, so replicas with different values would end up with different histories after applying the same log.
      */
     static final int OVERHEAD_BYTES = 256;
 

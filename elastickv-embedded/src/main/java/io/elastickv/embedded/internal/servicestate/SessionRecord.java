@@ -74,15 +74,15 @@ final class SessionRecord implements Writable {
      * Returns whether the lease has expired and the leader should now propose to end the session in this slot. To limit
      * repeated proposals, the method returns true at most once per second.
      *
-     * <p>A replica normally counts a lease's duration from the moment at which the replica sees the lease's renewal.
-     * After a restart, the replica sees old renewals again, so each lease would get its full duration once more. For a
-     * renewal that is seen late, the replica therefore also checks the renewal's timestamp. If the timestamp shows that
-     * the lease has run out, the replica ends the lease.
+     * <p>A replica normally times a lease with its own monotonic clock, starting when the replica sees the latest
+     * renewal. That alone would extend leases at every restart: a restarted replica may load a renewal from an hour ago
+     * and start the full lease again. If a renewal is already more than {@link #CLOCK_MARGIN_MILLIS} old when the
+     * replica first sees it, the replica therefore also uses the renewal's timestamp to decide whether the lease has
+     * run out.
      *
-     * <p>A replica can end a lease because the timestamp of the last renewal is too old. However, just after the clocks
-     * have jumped ahead, even a fresh timestamp looks old. The replica therefore first waits until
-     * {@link #CLOCK_MARGIN_MILLIS} have passed without a further renewal. That wait is measured with the replica's
-     * monotonic clock.
+     * <p>An old renewal timestamp does not prove that the client is gone, because the wall clocks may just have jumped
+     * ahead. Before ending a lease because of its timestamp, the replica therefore waits {@link #CLOCK_MARGIN_MILLIS}
+     * on its monotonic clock. A live client can renew the lease during that wait, and so keep it.
      */
     boolean takeIfDue(long nowNanos, long clockMillis) {
         boolean overByClock = seenLate

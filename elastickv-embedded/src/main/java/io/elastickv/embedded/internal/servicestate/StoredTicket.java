@@ -34,8 +34,9 @@ record StoredTicket(long session, Ticket request, byte[] name, State state, long
         /** Ended by someone other than the owner. The ticket remains until the owner has been notified. */
         REVOKED,
         /**
-         * The holder has given up or lost the lock, but a prepared transaction still relies on the holder's fencing
-         * token. The holder's permits (its share of the lock) cannot go to a waiter until that transaction finishes.
+         * The request no longer holds the lock, but its permits cannot be granted to a waiter yet. A transaction was
+         * prepared on the condition that this request holds the lock, so the permits stay reserved until that
+         * transaction finishes.
          */
         DRAINING,
         /** Owns an ephemeral value. */
@@ -51,9 +52,11 @@ record StoredTicket(long session, Ticket request, byte[] name, State state, long
         }
 
         /**
-         * Returns whether a ticket in this state still belongs to its session. (A ticket is a lock request or the
-         * ownership of an ephemeral entry.) A {@code DRAINING} or {@code ORPHANED} ticket does not: it has ended, but
-         * may stay stored longer than the session.
+         * Returns whether a ticket in this state is still part of the client session that created it. (A ticket is a
+         * lock request or the ownership of an ephemeral entry.)
+         *
+         * <p>The result is false only for {@code DRAINING} and {@code ORPHANED}. A ticket in these states has ended,
+         * but stays stored until a prepared transaction finishes. The session may end before then.
          */
         boolean belongsToSession() {
             return this != DRAINING && this != ORPHANED;
@@ -72,10 +75,10 @@ record StoredTicket(long session, Ticket request, byte[] name, State state, long
      * Returns the key under which this ticket is stored. The key's last byte encodes {@link State#belongsToSession}, so
      * one ticket can have two entries at once.
      *
-     * <p>A ticket (a request for a lock) needs two entries if the lock is taken from its holder by force while a
-     * prepared transaction relies on the lock. The {@code REVOKED} entry tells the holder that the lock is lost. The
-     * {@code DRAINING} entry keeps the holder's permits from being granted to others until the transaction has
-     * finished.
+     * <p>One lock request is stored twice in the following case. A client holds a lock, and a transaction is prepared
+     * on the condition that the client holds it. Someone then releases the lock by force. A {@code REVOKED} entry now
+     * remains until the client has been notified, and a separate {@code DRAINING} entry keeps waiters out until the
+     * transaction has finished.
      */
     byte[] key() {
         ByteBuffer id = ByteBuffer.allocate(2 * Long.BYTES + 1).putLong(session).putLong(id());

@@ -12,9 +12,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The stored state of a lock: its last fencing token and a queue of tickets. A ticket is a lock request in the form
- * that cluster version 2 uses. The tickets that hold the lock come before the tickets that wait. Each ticket has its
- * own lease. The timestamps in the shard's log decide when a lease expires.
+ * Stores a lock's last fencing token and its queue of requests (tickets) in the old format of cluster version 2. The
+ * holders come first in the queue, followed by the waiters.
+ *
+ * <p>In the old format, each lock request has its own lease. Whether a lease has expired is decided by the timestamps
+ * in the shard's log.
  */
 final class TicketQueue implements Writable {
     /**
@@ -137,8 +139,9 @@ final class TicketQueue implements Writable {
      *
      * <ul>
      *   <li>All leases in the entry ended at least {@link #ABANDONED_MILLIS} ago.
-     *   <li>The entry's last fencing token is no longer needed. New tokens are computed from the current time, and that
-     *       time is late enough to give a token larger than the entry's last token.
+     *   <li>The entry's last fencing token is no longer needed. A new token is never smaller than the current time in
+     *       microseconds. From {@link #millisAboveTokens} on, the time alone therefore guarantees that new tokens are
+     *       larger than the last one.
      * </ul>
      */
     private long obsoleteAtMillis() {

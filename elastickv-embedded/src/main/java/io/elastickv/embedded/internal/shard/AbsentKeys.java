@@ -9,11 +9,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells since which version a key has been absent. With this information, a transaction notices a key that was created
- * and removed again between two reads. The reported version may be later than the true version, but is never earlier.
+ * Remembers the shard version at which a key was last removed. A transaction that reads a key twice and finds it absent
+ * both times needs this information, because the key may have been created and removed in between. The reported version
+ * is an upper bound: the last removal may have happened earlier, but never later.
  *
- * <p>The class tracks the keys that transactions have asked for, instead of all removed keys. Deleting many other keys
- * therefore cannot push out the information that a transaction needs.
+ * <p>Only a limited number of keys can be tracked individually, so this class tracks just the keys that transactions
+ * have asked about. If it tracked every removed key, a mass deletion of unrelated keys would evict the keys that
+ * transactions need.
  */
 final class AbsentKeys {
     private static final int MAX_FOLLOWED = 2_048;
@@ -45,9 +47,9 @@ final class AbsentKeys {
     private final Map<Long, Followed> followed = new LinkedHashMap<>(16, 0.75f, true);
 
     /**
-     * Keys are hashed into buckets, and this array holds the version of the latest key removal in each bucket. If a key
-     * is not tracked individually yet, its bucket's version serves as an estimate of the key's last removal. The
-     * estimate may be too late, but never too early.
+     * The version of the latest single-key removal in each hash bucket of keys. For a key that has no entry in
+     * {@link #followed}, the bucket's version serves as an estimate of the key's last removal. The estimate may be too
+     * late, because many keys share a bucket. Range deletes are recorded separately, in {@link #ranges}.
      */
     private final long[] lastRemoval = new long[BUCKETS];
 

@@ -18,9 +18,9 @@ final class AppliedState {
     /**
      * The offset in the formula: version of a write = log index + offset.
      *
-     * <p>A key that moved here from another shard may have a version above this shard's log index. A write's version is
-     * its log index plus this offset. The offset is large enough that the next write still raises the moved key's
-     * version.
+     * <p>The offset keeps a key's version growing when the key moves between shards. For example, a key with version
+     * 900 moves to a shard whose log is only at index 100. With an offset of at least 800, the next write gives the key
+     * a version above 900.
      */
     final long versionOffset;
 

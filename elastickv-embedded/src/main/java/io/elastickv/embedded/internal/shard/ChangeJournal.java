@@ -73,8 +73,9 @@ final class ChangeJournal {
     }
 
     /**
-     * Records a key as changed as soon as a transaction locks the key for writing. Recording only the write would be
-     * too late: the transaction may commit in another shard before this shard applies the write.
+     * Records a key as changed when a transaction locks the key for writing, before the write is applied. The writing
+     * transaction may commit in another shard while the write is still pending here. If only applied writes were
+     * recorded, a second transaction that had read the key would wrongly conclude that its read is still current.
      */
     void locked(byte[] key) {
         append(Found.fingerprint(KeySlot.of(key), key));

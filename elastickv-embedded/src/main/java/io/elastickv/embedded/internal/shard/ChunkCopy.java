@@ -51,9 +51,9 @@ public final class ChunkCopy implements AutoCloseable {
     private final ChangedKeys changes;
 
     /**
-     * Supplies the data that is sent at the end of the copy. That data consists of the client sessions, the latest
-     * timestamp in the log, and an upper bound for the key versions. Null until the source shard has given the slots
-     * away.
+     * Supplies the final data that a merge sends after the key-value entries. The data consists of the source shard's
+     * client sessions, the latest timestamp in its log, and an upper bound for the versions of the copied keys. This
+     * field is null until {@link #finish} is called, after the source shard has stopped serving the slots.
      */
     private @Nullable Supplier<MergeChunk> handover;
     /**
@@ -65,9 +65,11 @@ public final class ChunkCopy implements AutoCloseable {
     private int parts;
 
     /**
-     * Starts copying slots that the shard owns or has given away. Must be called on the apply thread. The shard's store
-     * can report changed keys to only one {@code ChunkCopy} at a time, so an earlier {@code ChunkCopy} of the same
-     * slots becomes invalid.
+     * Starts copying a range of slots. The shard must still store the slots, although it may already have stopped
+     * serving them. Must be called on the apply thread.
+     *
+     * <p>Creating a {@code ChunkCopy} invalidates any earlier one for the same slots. Each instance must be notified of
+     * the keys that change while it is copying, and the shard's store notifies only the newest instance.
      */
     public ChunkCopy(ShardStateMachine machine, CopyId id, Limits limits) {
         this.machine = machine;
@@ -129,15 +131,16 @@ public final class ChunkCopy implements AutoCloseable {
     public CopyPart next() {
         Part part = new Part();
         part.addRemovedRanges();
-        // Each part of the copy can hold keys that changed after being read, and entries that have not been read yet.
-        // Alternate which kind is added first, so that neither kind can fill every part and starve the other.
+        // Two kinds of data compete for the space in a part: entries that have never been sent, and keys that must be
+        // sent again because they have changed. Let the two kinds take turns at going first, so that neither starves
+        // the other.
         if (parts % 2 == 0) {
             part.addUnreadEntries();
         }
         part.addChangedKeys();
         part.addUnreadEntries();
-        // Closing the copy discards the recorded changes, which also makes the backlog empty. Check isComplete, so that
-        // a closed copy is not mistaken for a finished copy.
+        // A backlog of 0 bytes normally means that all changed keys have been sent. But a concurrent close() also
+        // empties the backlog, by discarding the unsent changes. In that case, isComplete() returns false.
         boolean hasAllEntries = reader.isAtEnd() && changes.backlogBytes() == 0 && changes.isComplete();
         if (handover == null || !hasAllEntries || part.isFull()) {
             return part.build(false, new MergeChunk(0, 0, List.of(), List.of()));
@@ -169,9 +172,12 @@ public final class ChunkCopy implements AutoCloseable {
         }
 
         /**
-         * Adds the deleted key ranges to this part of the copy. Must be called before any key is read for the part. The
-         * target shard applies a part's deletions first, and then stores the part's keys. A key that was read before
-         * its deletion would therefore reappear in the target shard.
+         * Adds the range deletes that the target shard has yet to repeat. Must be called before any key is added to
+         * this part.
+         *
+         * <p>The target shard applies a part's range deletes first and its keys second. Suppose that key K were added
+         * to a part first, and that a later range delete of K were added to the same part. The target shard would then
+         * store K after the delete, and the deleted key would reappear.
          */
         void addRemovedRanges() {
             RemovedRange range;

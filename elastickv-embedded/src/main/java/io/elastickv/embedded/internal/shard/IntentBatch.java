@@ -21,8 +21,9 @@ import java.util.Set;
  *
  * <ul>
  *   <li>A shared lock needs to know when the data that was read expires.
- *   <li>A put in the transaction may ask to keep the key's current expiry. If the put is later applied while a backup
- *       is being restored, that expiry must be known as a concrete time.
+ *   <li>A backup can contain a put that is committed but not yet applied, and that put may ask to keep the key's
+ *       current expiry. The key's old entry can be missing from the backup, so the restore must find the expiry time in
+ *       the put itself.
  * </ul>
  */
 final class IntentBatch {

@@ -34,8 +34,9 @@ public final class LoadMeter {
 
     private static final int TIMED_ONE_IN = 7;
     /**
-     * The measured time of one command is capped at this value plus {@link #MAX_NANOS_PER_BYTE} for each byte of the
-     * command. The cap is several times the typical time, so a longer measurement means that the thread was preempted.
+     * The fixed part of the cap on one command's measured time. Each byte of the command adds
+     * {@link #MAX_NANOS_PER_BYTE} to the cap. The cap is several times the typical time, so a longer measurement means
+     * that the thread was preempted.
      *
      * <p>On a busy machine, a thread may be preempted for milliseconds while a command is being timed. Without a cap on
      * the measured time, that pause would count as the shard's work. The shard would look much busier than it is, and
@@ -230,9 +231,9 @@ public final class LoadMeter {
             most = inWindow[i] > inWindow[most] ? i : most;
         }
         int slot = present.first + most;
-        // Report no per-slot rates yet if a slot has just begun to carry more than half of the load and its keys have
-        // not been counted. Without the rates, the load balancer waits. The balancer needs the counts per key, because
-        // it moves such a slot into its own shard only if the load comes from several keys.
+        // Withhold the per-slot rates if one slot has just begun to carry more than half of the load. The load balancer
+        // gives such a slot its own shard only if the load comes from several keys, and this slot's keys have not been
+        // counted yet. Without the rates, the balancer waits for a later reading.
         boolean keysUnknown = inWindow[most] > total / 2
                 && next != null
                 && next.watches(slot)
@@ -438,8 +439,9 @@ public final class LoadMeter {
     }
 
     /**
-     * Sets the byte count, which is the last element of {@code sums}, to zero. Used for the new shard after a split,
-     * because the parent shard keeps all bytes of the current measurement interval.
+     * Sets the byte count, which is the last element of {@code sums}, to zero. Bytes are not counted per slot, so a
+     * split cannot divide the count between the two shards. The original shard keeps the bytes counted so far, and the
+     * new shard starts at zero.
      */
     private static long[] withoutBytes(long[] sums) {
         sums[sums.length - 1] = 0;

@@ -13,9 +13,9 @@ import java.util.List;
  * @param readBytesPerSecond the bytes of keys and values read per second
  * @param writeBytesPerSecond the bytes of commands applied per second
  * @param applyNanosPerSecond the time spent applying commands, in nanoseconds per second
- * @param slots the slots that have any load, in ascending order. When one slot starts to carry more than half of the
- *     load, the meter spends one measuring interval counting the accesses to that slot's keys. In the reading for that
- *     interval, this array is empty.
+ * @param slots the slots that have any load, in ascending order. The array is empty for one measurement interval after
+ *     a single slot begins to carry more than half of the load. The meter needs that interval to count the accesses to
+ *     the slot's keys.
  * @param slotReads the reads per second of each element of {@code slots}
  * @param slotWrites the writes per second of each element of {@code slots}
  * @param hotKeys the most frequently used keys of the hot slots

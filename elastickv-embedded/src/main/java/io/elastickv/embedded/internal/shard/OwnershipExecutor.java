@@ -123,8 +123,9 @@ final class OwnershipExecutor {
         receiver.discardCopy(present);
         present.system.feeds.divideBefore(slot);
         long offset = present.versionOffset;
-        // Publish the new slot ownership before the store is divided. A reader that finds that its slot has left the
-        // store retries, and must then see the new ownership.
+        // Publish the shard's smaller slot range first, and only then move the other slots' data to the new shard's
+        // store. A concurrent read that finds its data gone is retried. The retry must see that this shard no longer
+        // owns the slot.
         machine.replaceState(new AppliedState(
                 split.epoch(),
                 owned.below(slot),
@@ -168,9 +169,9 @@ final class OwnershipExecutor {
         receiver.discardCopy(present);
         present.system.feeds.divideBefore(give.last() + 1);
         boolean all = give.last() == owned.last();
-        // The shard's current store keeps the slots that are handed over, and a new store receives the slots that this
-        // shard still owns. Later commands use only the new store, so they cannot modify the handed-over slots by
-        // mistake.
+        // Put the slots that this shard gives away and the slots that it keeps into separate stores, so that later
+        // commands cannot modify the given slots by mistake. It is the kept slots that move to a new store, which the
+        // shard uses from now on. The old store is set aside with the given slots.
         ShardStore kept = all ? present.store.newEmpty(give.last(), give.last()) : present.store.split(give.last() + 1);
         SlotRanges left = all ? SlotRanges.NONE : owned.from(give.last() + 1);
         machine.replaceState(new AppliedState(
@@ -224,9 +225,14 @@ final class OwnershipExecutor {
      * Makes the versions of later writes jump to at least the time {@code millis}, expressed in microseconds since
      * 1970.
      *
-     * <p>After the jump, new versions are higher than all versions that were assigned before the time {@code millis}.
-     * This holds because a version never exceeds the current time in microseconds. Apart from such jumps, the version
-     * grows by one per log entry, and a log gets fewer than one entry per microsecond.
+     * <p>Versions that are assigned after this call are higher than all versions that were assigned before the time
+     * {@code millis}. The reason is that a version never exceeds the current time in microseconds. Versions can grow in
+     * only two ways:
+     *
+     * <ul>
+     *   <li>This method makes them jump, but only as far as the clock.
+     *   <li>Each log entry adds one, and a log gets fewer than one entry per microsecond.
+     * </ul>
      */
     private AppliedState raiseVersions(AppliedState present, long index, long now, long millis) {
         long offset = Math.max(present.versionOffset, TimeUnit.MILLISECONDS.toMicros(millis) - index);

@@ -24,9 +24,10 @@ import org.jspecify.annotations.Nullable;
  * absent once the log time reaches its expiry time. Queries that list or count keys apply only this rule, so they may
  * include a key that has expired by the wall clock.
  *
- * <p>A value may have expired by the clock, but not yet by the latest timestamp in the applied log entries. A read that
- * is not linearizable reports such a value as absent. A linearizable read returns {@link QueryResult.NeedsTime}
- * instead. The caller must then append a newer timestamp to the log and repeat the read.
+ * <p>A value may expire by the wall clock before the log contains any entry with such a late timestamp. A linearizable
+ * read must not report that value as absent yet, because a later read on a node with a slower clock could still find
+ * it. The read therefore returns {@link QueryResult.NeedsTime}, which tells the caller to append a newer timestamp to
+ * the log and read again. A read that is not linearizable simply reports the value as absent.
  */
 final class QueryExecutor {
 
@@ -59,8 +60,9 @@ final class QueryExecutor {
             return new QueryResult.Blocked(blocker);
         }
         QueryResult result = answer(query, readTimeMillis, true);
-        // A shared lock on a key starts to block readers when the key expires. If the latest timestamp in the shard's
-        // log has advanced during the read, a locked key may just have expired. In that case, check the locks again.
+        // A transaction with a shared lock on a key relies on that key being present. If the key expires, readers must
+        // therefore wait for the transaction instead of seeing the key as absent. Expiry is judged by the log's latest
+        // timestamp, so check the locks again if that timestamp has advanced during this read.
         long logMillis = store.logTimeMillis();
         blocker = logMillis > checkedMillis ? blocker(query, logMillis) : null;
         return blocker == null ? result : new QueryResult.Blocked(blocker);
@@ -182,9 +184,9 @@ final class QueryExecutor {
                 Timed<StoredValue> read = store.getTimed(slot, key);
                 int size = sizeOf(key, read.value());
                 meter.read(slot, key, size);
-                // A query for keys of several slots has a stricter size limit than a query for one slot, so count each
-                // byte four times. The stricter limit is acceptable because the caller can divide the keys among
-                // several queries.
+                // Count each byte of a key or value four times against the response size limit. A query that spans
+                // several slots thus gets only a quarter of the usual limit. A caller that needs more can divide its
+                // keys among several queries.
                 left -= 4L * size;
                 if (left < 0) {
                     return TOO_LARGE;
@@ -228,9 +230,9 @@ final class QueryExecutor {
     /**
      * Appends the value to {@code values}, or appends null if the value is absent or has expired.
      *
-     * @return the time to which the log must advance, or normally {@link #NO_TIME}. The log must advance if the value
-     *     has expired by the clock ({@code readTimeMillis}) but not yet by the log's latest timestamp
-     *     ({@code logTimeMillis}). In that case, the result is the value's expiry time.
+     * @return the value's expiry time if the value has expired by {@code readTimeMillis} but not by
+     *     {@code logTimeMillis}, and {@link #NO_TIME} otherwise. Before a linearizable read may report such a value as
+     *     absent, an entry with at least the returned timestamp must be appended to the log.
      */
     private static long add(
             @Nullable StoredValue value, long logTimeMillis, long readTimeMillis, List<@Nullable StoredValue> values) {

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Answers a {@link RangeQuery}, on any thread.
  *
- * <p>A query in one slot is linearizable. The query blocks writes to the slot while it reads the entries, the latest
- * timestamp in the shard's log, and the key locks of transactions.
+ * <p>A query in one slot is linearizable. Writes to the slot wait while the query runs, so the query sees one
+ * consistent state: which entries exist, which of them have expired, and which keys transactions have locked.
  *
  * <p>A query in one slot cannot miss the writes of a committed transaction. A transaction releases its key locks only
  * after its writes are visible. The query therefore either sees the writes, or finds a lock and reports that it is

@@ -29,9 +29,11 @@ final class ResultSizes {
     private ResultSizes() {}
 
     /**
-     * Returns the size in bytes of the values in {@code result}, or 0 if there are none. The size counts toward a
-     * shard's limit on retained values. It is calculated as in Elastickv's first release (see
-     * {@link SessionLimits#FIRST}).
+     * Returns the size in bytes of the values in {@code result}, such as a key's previous value. The size includes a
+     * small overhead for each value and for each step of a batch. Any other result without values has the size 0.
+     *
+     * <p>This size is how Elastickv's first release counted values toward {@link SessionLimits#maxPayloadBytes} (see
+     * {@link SessionLimits#FIRST}). A shard still counts them that way if its sessions have no heap limit.
      */
     static int ofValues(CommandResult result) {
         if (result instanceof Written written) {

@@ -14,10 +14,10 @@ import io.elastickv.embedded.internal.command.Command;
  * @param maxPayloadBytes the maximum total size of the values in the retained results of all sessions. A command's
  *     result may contain a key's previous value. Above this size, the oldest results that contain values are discarded,
  *     but at least one such result is kept.
- * @param maxHeapBytes the maximum heap size of all sessions, or 0 for no limit. Above this size, the results of the
- *     least recently used sessions are discarded. The values in the results do not count toward this limit, because
- *     {@code maxPayloadBytes} limits them. If {@code maxHeapBytes} is not 0, {@code maxPayloadBytes} covers the values'
- *     object overhead as well.
+ * @param maxHeapBytes the maximum heap size of all sessions, not counting the values in their results, or 0 for no
+ *     limit. Above this size, the results of the least recently used sessions are discarded. Setting this limit also
+ *     changes how values are measured for the separate limit {@code maxPayloadBytes}: each value then counts with its
+ *     full heap size, including object overhead.
  */
 public record SessionLimits(
         int maxSessions, long idleMillis, int maxResultsPerSession, long maxPayloadBytes, long maxHeapBytes) {

@@ -56,16 +56,17 @@ final class SessionStore {
     private final ValueResults values = new ValueResults();
 
     /**
-     * The latest log time at which any closed session was used. If this shard has received slots from other shards, the
-     * sessions that those shards closed count too.
+     * The timestamp of the newest command among all sessions that have since been closed. The timestamp comes from the
+     * Raft log. Sessions that another shard closed before passing slots to this shard are included.
      */
     private long lastClosedMillis;
 
     /** The total heap size of the sessions. */
     private long heapBytes;
     /**
-     * The number of calls to {@link #capture} so far. A session's results that were created before the latest call may
-     * be shared with a snapshot, and must be copied before they are modified.
+     * The number of copy-on-write snapshots that {@link #capture} has taken of this store. Each {@link SessionResults}
+     * object records the value that this counter had when the object was created. If the counter has grown since, a
+     * snapshot may share the object, so the object must be copied before it is modified.
      */
     private int period;
 
@@ -115,8 +116,9 @@ final class SessionStore {
     }
 
     /**
-     * Records a use at the given log time. The time of last use never decreases, because the session may come from a
-     * shard whose log time was ahead.
+     * Sets the session's time of last use to the log timestamp {@code millis}, unless the stored time is already later.
+     * The stored time can be later if the session came from another shard, because the timestamps of two shards' logs
+     * can differ.
      */
     void used(Session session, long millis) {
         SessionResults results = writable(session);
@@ -188,11 +190,13 @@ final class SessionStore {
     }
 
     /**
-     * Records that another shard has closed a client session, for example a shard that is being merged into this shard.
-     * Raises {@link #lastClosedMillis} to at least {@code lastUseMillis}.
+     * Records that a session has been closed, by raising {@link #lastClosedMillis} to at least {@code lastUseMillis}.
+     * The session need not be in this store. For example, a merge calls this method for sessions that the other shard
+     * has closed.
      *
-     * <p>That field records when the most recently used of all closed sessions was last used. The shard needs this time
-     * to tell a delayed command of a closed session from the first command of a new session.
+     * <p>Of all closed sessions, the store keeps only the latest time of use, in {@link #lastClosedMillis}. That time
+     * lets the shard judge a command from an unknown session. If the session was opened after that time, the session
+     * must be new. If it was opened earlier, it may have been closed, and the command may be a delayed retry.
      */
     void closedElsewhere(long lastUseMillis) {
         lastClosedMillis = Math.max(lastClosedMillis, lastUseMillis);
@@ -243,10 +247,10 @@ final class SessionStore {
     SessionStore copy() {
         List<Captured> all = capture();
         SessionStore copy = new SessionStore();
-        // Give the copy this store's period, so that the copy also clones the shared result objects before modifying
-        // them. The period is a counter for copy-on-write. Each result object records a period, and a store clones any
-        // object from an earlier period before modifying the object. The call of capture() above has just advanced this
-        // store's period, so all shared objects are from an earlier period.
+        // Both stores will share the same SessionResults objects, so each store must clone an object before modifying
+        // it. A store clones any object that was created in an earlier "period" (a copy-on-write counter). capture()
+        // has just started a new period in this store. Give the copy the same period, so that the copy also clones
+        // every shared object.
         copy.period = period;
         Map<Long, Session> byId = new HashMap<>();
         for (Captured captured : all) {

@@ -15,17 +15,17 @@ import org.jspecify.annotations.Nullable;
  * design follows D. Ongaro, "Consensus: Bridging Theory and Practice" (2014), section 6.3. As in RIFL (C. Lee et al.,
  * SOSP 2015), a session may have many outstanding commands, which may arrive in any order.
  *
- * <p>A command can belong to a session that this shard has never seen. When a slot moves here, this shard gets a copy
- * of the old owner's sessions. A client may open a session at the old owner just after that copy, and then be
- * redirected here. This shard adds the session when its first command arrives (ADR 0014).
+ * <p>A shard can receive a command from a valid session that it has never seen. For example, shard A moves a slot to
+ * shard B, along with a copy of A's sessions. A client opens a session at A just too late for that copy, and then sends
+ * a command for the slot to B. Shard B adds the session when that command arrives (ADR 0014).
  *
- * <p>A shard may also not know a session because the session was closed, by this shard or by a slot's previous owner.
- * The results of a closed session are gone. If the shard accepted the session again, a retried command could be applied
- * twice.
+ * <p>A shard must not add an unknown session that was in fact closed earlier, either by this shard or by a shard that
+ * it received slots from. Closing a session discards its results. If the session were added again, the shard would not
+ * recognize a retried command and would apply the command twice.
  *
- * <p>The shard must therefore tell new sessions from closed sessions. For this purpose, the shard keeps one timestamp:
- * the latest time at which any of the closed sessions was used. A session that was opened after that time cannot be one
- * of the closed sessions. The shard accepts an unknown session only in that case.
+ * <p>To tell new sessions from closed ones, a shard keeps a single timestamp: the latest time at which any closed
+ * session was used. Suppose that this time is 10:00. An unknown session that was opened at 10:01 cannot be among the
+ * closed sessions, so the shard accepts it. An unknown session that was opened at 10:00 or earlier is refused.
  *
  * <p>Every replica discards the same sessions and results at the same log position. Used on the apply thread only.
  */
@@ -156,9 +156,9 @@ final class SessionTable {
      * Discards stored results if the sessions exceed the heap limit. The sessions stay open, so no command is applied
      * twice.
      *
-     * <p>The results of the least recently used sessions are discarded first, because those sessions are probably
-     * abandoned. If that is not enough, the current command's session ({@code present}) loses the older half of its
-     * results.
+     * <p>The least recently used sessions lose their stored results first, because their clients are probably gone. The
+     * session that is executing the current command, {@code present}, is spared as long as possible. It loses the older
+     * half of its results only if emptying all other sessions does not free enough heap.
      */
     private void makeRoom(@Nullable Session present) {
         if (!limits.countHeap() || sessions.heapBytes() <= limits.maxHeapBytes()) {
@@ -228,15 +228,15 @@ final class SessionTable {
      * <p>If both shards know a session, the merged session keeps the command results from both shards. These results
      * never conflict, because each command was applied only by the shard that owned the command's slot.
      *
-     * <p>A session that only one of the two merging shards knows is a risk. The other shard may have applied commands
-     * of that session, and then closed the session and discarded the results. If the merged shard kept the session
-     * open, a retry of such a command would be applied a second time.
+     * <p>If only one of the two shards knows a session, keeping the session open can be unsafe. The other shard may
+     * have known the session earlier, applied some of its commands, and then closed it. The results of those commands
+     * are gone, so the merged shard would apply a retry of such a command a second time.
      *
      * <p>Suppose that shard A knows a session and shard B does not. The merge decides as follows:
      *
      * <ul>
-     *   <li>Normally, all sessions that B has closed were idle for longer than the idle timeout. B then cannot have
-     *       closed a session that is still in use, so the merge keeps the session open.
+     *   <li>Normally, shard B has closed only sessions that had reached the idle timeout. A session that is still in
+     *       use cannot be one of them, so the merge keeps the session open.
      *   <li>If B has closed any session that was used more recently, B may have closed this session too. The merge then
      *       closes the session.
      * </ul>

@@ -60,8 +60,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>the result's sequence number, relative to the session's lowest retained sequence number;
- *   <li>an order number. If the result contains values from the store, the number is positive and gives the result's
- *       place among such results, in log order. Otherwise the number is 0;
+ *   <li>an order number. Results that contain values from the store, such as a key's previous value, have positive
+ *       numbers that grow in log order. All other results have the number 0;
  *   <li>the length of the result's {@link ResultCodec} encoding, followed by the encoding.
  * </ul>
  */

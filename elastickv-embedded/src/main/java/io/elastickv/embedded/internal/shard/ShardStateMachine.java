@@ -246,9 +246,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      *
      * <ul>
      *   <li>This replica's data must not be deleted, because the data includes the log.
-     *   <li>After a crash, this shard must not recover from a checkpoint that was taken after the split. The log would
-     *       be replayed only from that checkpoint on, so the split would not run again and the child shard would be
-     *       lost.
+     *   <li>After a crash, this shard must recover from a checkpoint that is older than the log entry that split off
+     *       the child. Replaying that entry is the only way to recreate the child. Recovery from a newer checkpoint
+     *       would skip the entry, and the child would be lost.
      * </ul>
      */
     public Set<Integer> unsafeChildren() {
@@ -355,8 +355,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Discards a store that no state uses. An open copy-on-write view of the store fails. A separate thread frees the
-     * store after its readers have finished.
+     * Disposes of a store that the shard no longer uses. If a checkpoint or backup is still being written from the
+     * store, that operation fails with the reason {@code why}. A separate thread frees the store's memory once the
+     * reads in progress have finished.
      */
     void discard(ShardStore store, String why) {
         discard(store, why, this::inBackground);
@@ -435,9 +436,10 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     public @Nullable MergeChunk readGiven(long epoch, List<MergeChunk.Session> sessions) {
         AppliedState present = state;
         GivenChunk given = present.given;
-        // Send this shard's current log time, not the time of the handover. This shard may have closed client sessions
-        // since the handover, so the list of sessions can be newer than the handover. The receiving shard uses the time
-        // to judge whether the closed sessions were idle, and needs a time that is not older than the list.
+        // Send the latest timestamp in this shard's log, not the earlier time at which the slots were given away. The
+        // receiving shard uses the timestamp to calculate how long the closed client sessions have been idle. This
+        // shard may have closed more idle sessions since it gave the slots away. With the earlier time, their idle time
+        // would look too short, as if they had been closed while in use.
         return given == null || given.slots().epoch() != epoch
                 ? null
                 : given.read(present.store.logTimeMillis(), sessions);
@@ -447,9 +449,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      * Finds the longest range of slots that starts at the shard's lowest slot and holds at most {@code maxBytes} bytes
      * and {@code maxEntries} entries. Returns the number of the range's last slot.
      *
-     * <p>If the shard owns no slots, this method returns -1. If the shard's lowest slot alone exceeds {@code maxBytes}
-     * or {@code maxEntries}, the method returns that slot's number minus one. The method reads counters instead of
-     * entries, and may be called from any thread.
+     * <p>For example, if the shard's slots start at 100, a result of 102 means that slots 100 to 102 fit within the
+     * limits. A result of 99 means that not even slot 100 fits. If the shard owns no slots, the result is -1. The
+     * method reads counters instead of entries, and may be called from any thread.
      */
     public int measure(long maxBytes, long maxEntries) {
         return read(present -> present.owned.isEmpty()
@@ -513,9 +515,10 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         while (true) {
             AppliedState before = state;
             QueryResult result = read(present -> RangeQueries.answer(present, query, readTimeMillis, meter));
-            // If the shard's state object was replaced while a single-slot query ran, repeat the query. The old and the
-            // new state can share a store, but each has its own locks. The query may thus have read new data from the
-            // store but missed a lock that only the new state has.
+            // Repeat a single-slot query if the "state" field changed while the query ran, as it does in a split. The
+            // query takes its data from the store, but looks up transactions' key locks in the old state object. The
+            // new state may write to the same store, so the query may have read new data without seeing the locks that
+            // go with it.
             if (before == state || !(query instanceof RangeQuery.InSlot)) {
                 return result;
             }
@@ -543,9 +546,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     }
 
     /**
-     * Answers a read that does not need to be linearizable. A key that has expired by {@code clockMillis} is reported
-     * as absent, even if the log's timestamps have not reached the key's expiry time yet. Unlike {@link #query}, this
-     * method never returns {@link QueryResult.NeedsTime}, which asks the caller to advance the log's time first.
+     * Answers a read that does not need to be linearizable. Any key that has expired by {@code clockMillis} is simply
+     * reported as absent. This method therefore never returns {@link QueryResult.NeedsTime}, with which {@link #query}
+     * asks the caller to first append a log entry whose timestamp confirms the expiry.
      *
      * @param clockMillis the clock of the answering node
      */

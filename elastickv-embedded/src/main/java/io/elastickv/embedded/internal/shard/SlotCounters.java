@@ -139,8 +139,11 @@ final class SlotCounters {
     }
 
     /**
-     * Returns counters for another range of slots. Slots that are in both ranges keep their counts. Reads that other
-     * threads count during the copy, which takes about a microsecond, are lost. Must be called on the apply thread.
+     * Returns a copy of these counters that covers {@code otherSize} slots, starting at {@code otherFirst}. A slot that
+     * both objects cover keeps its counts. Must be called on the apply thread.
+     *
+     * <p>Copying takes about a microsecond. If another thread counts a read during that time, the copy may miss that
+     * read.
      *
      * @param withBytes whether to copy the byte counts too, which are not tracked per slot
      */

@@ -66,8 +66,9 @@ final class SlotQueries {
         if (query.afterKey().length == 0) {
             return store.countMap(query.prefix(), query.slot(), last, now);
         }
-        // The query continues a count that a node of the previous release began. That release counts in pages, and its
-        // last page ended in the middle of this slot.
+        // Only a node of the previous release sends a count query with an afterKey. Such a node counts a map's entries
+        // in several requests, and its last request stopped at afterKey, in the middle of a slot. Count the rest of
+        // that slot, and then add the following slots.
         KeyInterval unread = KeyInterval.withPrefix(query.prefix()).after(query.afterKey());
         long inSlot = store.read(query.slot(), reader -> reader.count(unread) - reader.countExpired(unread, now));
         return inSlot + (query.slot() < last ? store.countMap(query.prefix(), query.slot() + 1, last, now) : 0);

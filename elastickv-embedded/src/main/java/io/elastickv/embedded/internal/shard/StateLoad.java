@@ -49,10 +49,9 @@ public final class StateLoad implements AutoCloseable {
             CheckpointDirectory directory, CheckpointManifest manifest, SessionLimits limits, ShardStore like) {
         SlotRanges owned = LoadedState.ownedIn(manifest);
         GivenSlots given = manifest.given();
-        // If a merge was copying slots to this shard, the checkpoint also has entries for slots above the shard's last
-        // slot. The highest copied slot is not known yet, because it is recorded in the checkpoint's sessions file,
-        // which is read later. So let the store accept all higher slots for now, and reduce its slot range after
-        // loading.
+        // A checkpoint that was written during a merge can contain more slots than the shard owns, namely the higher
+        // slots that were being copied to this shard. The exact range is recorded in a checkpoint file that has not
+        // been read yet. So let the store accept every higher slot for now, and narrow its range after loading.
         boolean hasCopy = manifest.sessionsVersion() >= SessionsPart.COPY_VERSION;
         StoreLoader kept = owned.isEmpty()
                 ? like.newLoader(KeySlot.COUNT - 1, KeySlot.COUNT - 1)

@@ -178,8 +178,9 @@ final class TrackedStore implements ShardStore {
                 }
             }
         }
-        // If a merge is copying these slots to another shard, make the merge start over. The slots are now empty, so
-        // copying them again is cheaper than sending a deletion for every slot.
+        // If a merge is copying this store to another shard, the data sent so far is now obsolete. Stop reporting
+        // changes to the merge, which makes it start over. Starting over is cheap because the store has just been
+        // cleared, whereas continuing would mean sending a deletion for every slot.
         ChangedKeys changes = tracked.get();
         if (changes != null) {
             untrack(changes);

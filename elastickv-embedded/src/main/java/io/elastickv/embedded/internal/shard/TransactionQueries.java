@@ -126,9 +126,10 @@ final class TransactionQueries {
             if (evenExpired == null) {
                 keys.add(new KeyState(null, 0, journal.absentSince(slot, key)));
             } else if (value == null) {
-                // The key has expired. An expiry has no version, so the version at which the key disappeared is
-                // unknown. Report the key as absent only from the next version on. The transaction then cannot assume
-                // that the key was absent at any earlier time.
+                // The key has expired. For an absent key, the answer states the shard version since which the key has
+                // been absent. That version is unknown here, because a key expires without any log entry. Report the
+                // shard's current version plus one, so that the transaction does not assume that the key was already
+                // absent at an earlier version.
                 keys.add(new KeyState(null, 0, version + 1));
             } else {
                 bytes += value.value().length;
@@ -175,8 +176,9 @@ final class TransactionQueries {
     /**
      * Checks whether a key range has changed since a transaction read the range.
      *
-     * <p>The check need not detect expired entries. The transaction knows the earliest expiry time in the range, and
-     * compares it with the time that the answer reports.
+     * <p>This method need not notice that an entry in the range has expired, because the transaction detects expiry
+     * itself. The transaction remembers the earliest expiry time among the entries that it read. It compares that time
+     * with the shard's current time, which is part of the shard's answer.
      */
     private @Nullable QueryResult checkRange(int slot, Precondition.OnRange range, long since) {
         if (!state.owned.contains(slot)) {

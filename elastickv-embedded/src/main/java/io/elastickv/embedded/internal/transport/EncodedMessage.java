@@ -8,9 +8,9 @@ import java.nio.ByteBuffer;
  * <p>A background thread encodes a Raft group's message later if the message is large or is passed to
  * {@link ClusterChannel#sendGroupBulk}. Such a message must therefore be immutable.
  *
- * <p>Except for a Raft group's large or bulk messages, a message is encoded before the send method returns. The
- * caller's thread calls {@link #size} and {@link #writeTo}. The message may therefore refer to the caller's mutable
- * state, and may be reused afterwards.
+ * <p>A message that is not encoded in the background need not be immutable. The send method calls {@link #size} and
+ * {@link #writeTo} on the caller's thread. Once the send method has returned, the caller may modify or reuse the
+ * message and any data that it refers to.
  *
  * <p>{@link #writeTo} must only copy bytes, because it may run under the lock of the queue of outgoing messages.
  */

@@ -23,9 +23,9 @@ final class LazyMerge extends MERGE3 {
      * Most periodic searches for other JGroups views (member lists) are skipped. After a sign that another view exists,
      * this many searches in a row run without being skipped.
      *
-     * <p>One search for other views may not be enough to merge the views. In a search, a node reports its membership
-     * information to the other nodes. A coordinating node periodically looks at these reports, and can merge the views
-     * only if all the nodes concerned have reported within the same period.
+     * <p>One search may not be enough to merge the JGroups views (member lists) of separated nodes. In a search, each
+     * node reports its view to the other nodes. A coordinating node evaluates these reports periodically. It can merge
+     * the views only if all affected nodes have reported within the same period.
      */
     private static final int SEARCHES = 3;
 

@@ -183,8 +183,9 @@ final class LinkMonitor {
         }
         long late = now - lastTickNanos - 2 * pingNanos;
         lastTickNanos = now;
-        // Set the next wake-up time before scanning the RPCs. watch() compares a new RPC's deadline with this time, and
-        // wakes this thread if the deadline is earlier.
+        // Move nextWakeNanos into the future before looking for the earliest RPC deadline. The loop below can miss an
+        // RPC that starts in the meantime. For such an RPC, watch() wakes this thread only if the deadline is before
+        // nextWakeNanos, which would not be the case if the field still held a past time.
         nextWakeNanos = now + pingNanos / 2;
         boolean ping = now - lastPingNanos >= pingNanos;
         if (ping) {

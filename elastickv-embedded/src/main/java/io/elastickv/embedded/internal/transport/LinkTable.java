@@ -151,9 +151,9 @@ final class LinkTable {
         Link alive = known != null && known != link && known.reachable ? known : null;
         if (known == link && link.reachable && header.incarnation() < link.incarnation) {
             // Ignore a delayed frame from before the peer's restart. Such a frame has a lower incarnation, a number
-            // that normally grows with each start. However, incarnations can come from the clock, so a peer that
-            // restarts after its clock was set back may have a lower one. A lower incarnation is therefore accepted if
-            // the peer's known process is unreachable.
+            // that normally grows with each start of the peer. But a peer that restarts after its clock was set back
+            // can get a lower incarnation too, because the number can come from the clock. The frame is therefore
+            // ignored only while the process with the higher incarnation is reachable.
             return Sender.STALE;
         }
         boolean sameProcess = alive != null && header.incarnation() == alive.incarnation;

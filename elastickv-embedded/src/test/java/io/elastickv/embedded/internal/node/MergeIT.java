@@ -146,8 +146,9 @@ final class MergeIT {
             crashAll(cluster);
             assertOwnersCount(cluster, counts);
             for (EmbeddedNode node : nodes(cluster)) {
-                // Make the next restart load the moved entries from checkpoints. The moved entries keep their versions,
-                // which can be higher than the log index of the shard that now holds them.
+                // Wait for checkpoints of both shards, so that the next restart loads the merged entries from a
+                // checkpoint instead of replaying the log. Loading must cope with entries whose versions, assigned by
+                // their old shard, are higher than the log index of their new shard.
                 awaitCheckpoint(node, 0);
                 awaitCheckpoint(node, 1);
             }
@@ -172,8 +173,9 @@ final class MergeIT {
     }
 
     /**
-     * While a merge transfers slots, no shard serves those slots. The old owner must therefore send the slots at once,
-     * without waiting for the component that coordinates merges (the placement driver).
+     * Tests that a shard which gives up slots in a merge immediately sends their data to the receiving shard. The slots
+     * are unavailable until the data arrives, so the shard must not wait for a further request from the merge's
+     * coordinator (the placement driver).
      */
     @Test
     void whatIsGivenIsSentAtOnceToWhoTakesItIn() {
@@ -248,9 +250,10 @@ final class MergeIT {
     }
 
     /**
-     * A node is down while one of its shards is merged into another shard. When the node returns, it must learn from
-     * its peers that the shard is gone. The shard has no leader left to tell the node. The leader of the catalog (the
-     * cluster's layout) does not tell the node either, because it does not contact non-members.
+     * Tests that a node which was down during a merge learns from its peers that the absorbed shard no longer exists.
+     * That shard has no leader left that could tell the node. The node cannot rely on the leader of the catalog (the
+     * cluster's metadata) either. That leader notifies only the members of the shard's Raft group, and a node that is
+     * down may have been removed from the group.
      */
     @Test
     void aNodeThatWasAwayLearnsFromTheOthersThatAShardIsGone() {

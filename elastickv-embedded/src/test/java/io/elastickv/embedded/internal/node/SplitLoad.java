@@ -98,9 +98,10 @@ final class SplitLoad implements AutoCloseable {
             if (!(result instanceof CommandResult.SessionUnknown)) {
                 throw new AssertionError("unexpected " + result);
             }
-            // The slot now belongs to a child shard that was split off before this session was opened. The child shard
-            // does not know the session, so it has applied none of the session's commands. Retrying in a new session
-            // therefore cannot apply the increment twice.
+            // The command was rejected because of a shard split: the session was opened in the parent shard after the
+            // split, but the key's slot went to the child shard. The child has never known the session, so it has not
+            // applied this command. Sending the command again in a new session therefore cannot increment the counter
+            // twice.
             sessions.remove(shard);
         }
     }

@@ -156,10 +156,11 @@ class ExactlyOnceTest {
                 keys.put(envelope.sequence(), new String(((Command.Increment) envelope.command()).key(), UTF_8));
                 notRefused.merge(numberOf(envelope), 1, Integer::sum);
                 keys.forEach((sequence, key) -> {
-                    // With ackedBelow, the client tells the shard to discard the results for all lower sequence
-                    // numbers. The writes with those numbers must therefore have completed. The exception is a number
-                    // whose attempts were all refused or never sent: the client may still be retrying that write under
-                    // a new number.
+                    // Check that the client does not let the shard discard a result too early. A request's ackedBelow
+                    // allows the shard to discard the results for all lower sequence numbers. The writes with those
+                    // numbers must therefore have completed. Skip a sequence number if every request with that number
+                    // was refused or never sent. The shard has no result for such a number, and the client may still be
+                    // retrying the write under a new number.
                     if (sequence < envelope.ackedBelow()
                             && notRefused.get(new Numbered(envelope.sessionId(), sequence)) > 0) {
                         assertThat(writes.get(key).times())

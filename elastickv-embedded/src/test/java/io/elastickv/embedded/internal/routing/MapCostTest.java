@@ -161,15 +161,16 @@ final class MapCostTest {
 
     @Test
     void evictionFindsTheOldestEntriesInAPartitionOutsideTheSampledSlots() {
-        // All keys with the hash tag {c} share one slot near the end of a shard's slot range. The eviction does not
-        // sample that slot. Put three quarters of the 20,000 oldest entries into that slot.
+        // Put most of the old entries into a slot that the eviction's first sample misses. That sample reads only the
+        // first slots of each shard, whereas the hash tag {c} selects a slot near the end of a shard's range. So give
+        // that tag to 15,000 of the 20,000 oldest keys.
         assertThat(KeySlot.of(Bytes.utf8("c"))).isBetween(7_000, 8_191);
         fill(40_000, i -> i < 20_000 && i % 4 > 0 ? "{c}" + i : "k" + i);
 
-        // Eviction estimates a cutoff age from a sample, and removes all older entries. fill() writes 2,000 entries per
-        // batch. A batch's {c} entries are in one slot and have the same age, so they are evicted together. The size
-        // limit below aims the cutoff at the middle of the second batch, so that even an inexact estimate spares the
-        // third batch.
+        // Eviction estimates a cutoff age from a sample, and removes all older entries. The entries were written in
+        // batches of 2,000. A batch's keys with the hash tag {c} all have the same age, so they are evicted together.
+        // The size limit of 39,900 aims the eviction at the middle of the second batch of entries. Even if the
+        // eviction's estimate is slightly off, the third batch then survives.
         evictDownTo(39_900);
         assertThat(map.asMap().entrySet())
                 .filteredOn(entry -> KeySlot.of(map.storeKey(entry.getKey())) <= 8_191 && entry.getValue() < 10_000)

@@ -187,8 +187,9 @@ class MovingSlotsTest {
         }
 
         /**
-         * Checks an increment that a client sends. The client must not send the increment under a sequence number that
-         * it has already acknowledged to any shard.
+         * Checks the sequence number of an increment that a client sends. Each request also tells its shard that the
+         * client has finished with all sequence numbers below some limit. Once the client has sent such a limit to any
+         * shard, the client must not send an unfinished increment with a number below that limit.
          */
         private void watch(String node, Request request) {
             if (request.slot() == RouterProtocol.NO_SLOT) {
@@ -209,8 +210,9 @@ class MovingSlotsTest {
             long acknowledged = ackedBelow.merge(envelope.sessionId(), envelope.ackedBelow(), Math::max);
             String key = keys.get(envelope.sequence());
             if (writes.get(key).times() == 0) {
-                // An increment may give up its sequence number for a new one if the first attempt certainly had no
-                // effect. The old number is then never sent again.
+                // Check the sequence number that this request carries, not the first number that the increment had. If
+                // an attempt certainly had no effect, the client may retry the increment under a new number. The client
+                // then never sends the old number again.
                 assertThat(envelope.sequence())
                         .as("seed %d: %s has no answer, but is acknowledged", seed, key)
                         .isGreaterThanOrEqualTo(acknowledged);
@@ -237,9 +239,10 @@ class MovingSlotsTest {
                     failures.add(key + ": " + told.failure());
                     assertThat(told.failure()).isInstanceOf(OutcomeUnknownException.class);
                     if (!world.hasLeapt) {
-                        // No client session has expired in this run, so the failure's message must not blame a session.
-                        // The message must not do so even if the key's slot has moved to a shard that has never seen
-                        // the client's session.
+                        // The error message must not name the client's session as the cause, because no session has
+                        // expired in this run. A retried increment may reach a shard that has just taken over the key's
+                        // slot and has never seen the session. Even then, a message about the session would mislead the
+                        // user.
                         assertThat(told.failure()).as("seed %d: %s", seed, key).hasMessageNotContaining("session");
                     }
                     assertThat(count).as("seed %d: %s is unknown", seed, key).isBetween(0L, 1L);

@@ -167,9 +167,10 @@ class RoutesTest {
      * A claim with a later epoch (version of the slot ownership) is news, even if the claim names the same owner as
      * before.
      *
-     * <p>Shard 0 is split in epoch 2 (version 2 of the slot ownership) and merged again in epoch 3. Node A missed both
-     * events, and learns only that shard 0 owns all slots in epoch 3. Node B saw only the split. B accepts a correction
-     * from A only if A passes on the newer epoch 3.
+     * <p>In this test, shard 0 is split in epoch 2 and merged again in epoch 3 (an epoch is a version of the slot
+     * ownership). Node A missed both changes, and learns only that shard 0 still owns all slots in epoch 3. Node B saw
+     * only the split, and ignores information from before epoch 2. A can therefore correct B only if A has recorded the
+     * new epoch.
      */
     @Test
     void aLaterEpochOfTheSameOwnerIsPassedOn() {
@@ -199,10 +200,10 @@ class RoutesTest {
     void whatIsToldOfASlotIsNotMoreThanWhatIsKnown() {
         RouteBook book = book();
         book.learn(List.of(claim(0, 2, 0, 8191)));
-        // This node knows that shard 0 owns slots 0 to 8191 in epoch 2 (an epoch is a version of slot ownership). It
-        // does not know that shard 5 now owns slot 9000. When asked about slot 9000, the node must answer "shard 0 in
-        // epoch 1". If the answer were "shard 0 in epoch 2", the asking node would later ignore shard 5's claim for the
-        // same epoch.
+        // A node must report each slot with the epoch (version of the slot ownership) that it has learned for that very
+        // slot. Shard 0 owned all slots in epoch 1, and this node's only news from epoch 2 is that shard 0 owns slots 0
+        // to 8191. For slot 9000, the node must therefore still answer "shard 0, epoch 1". A node that was told "shard
+        // 0, epoch 2" would later ignore the truth, "shard 5, epoch 2", as not being newer.
         assertThat(book.table().runOf(9000).claim().epoch()).isEqualTo(1);
         RouteBook asker = book();
         asker.learn(List.of(book.table().runOf(9000).claim()));

@@ -56,9 +56,9 @@ final class ShardWorld implements AutoCloseable {
         String leader;
         long term = 1;
         /**
-         * The claims (statements of which slots a shard owns) that resulted from this shard's splits. A real node that
-         * rejects a slot after a split has applied the split, and so knows these claims. To imitate that, the
-         * simulation gives a node the claims just before the node answers that a slot belongs to another shard.
+         * Records which shard owned which slots after each split of this shard. A simulated node learns these records
+         * just before it answers a request with {@code WRONG_SHARD}. A real node would have the same knowledge, because
+         * it gives that answer only after it has applied the split.
          */
         final List<Claim> splits = new ArrayList<>();
         /** The time before which no node serves this shard. */

@@ -576,8 +576,9 @@ class CheckpointTest {
     }
 
     /**
-     * Writes the same value to every key, using one command per key. The value is the log index of the last of these
-     * commands. All keys therefore have equal values only when all the commands have been applied.
+     * Sets the keys a, b and c to one number, with three separate commands. The number is the log index that the shard
+     * will have reached afterwards: 3 in round 0, 6 in round 1, and so on. A reader that sees different numbers in the
+     * three keys has therefore seen a half-applied round.
      */
     private static void writeRound(ShardFixture shard, int round) {
         String end = Long.toString(3L * (round + 1));

@@ -151,9 +151,10 @@ final class HistoryBlocksTest {
                     }
                 }
                 replica.put(high, high, ExpiryChange.NEVER);
-                // At this point, the first block of the watch history differs between the two replicas. However, the
-                // storage bucket that holds this block has the same last change and the same number of keys on both
-                // replicas. A checkpoint could therefore overlook the difference.
+                // A checkpoint reuses an existing file if the file's key count and last change match the data in
+                // memory. After the next command, both values are the same on the leader and the follower. Yet the data
+                // differs, because the two replicas ended the first block of their watch history at different points.
+                // The follower's checkpoint must therefore not reuse the file that it receives from the leader.
                 replica.apply(new BlockWatchCommand(0, ALL));
             }
             CheckpointManifest snapshot =

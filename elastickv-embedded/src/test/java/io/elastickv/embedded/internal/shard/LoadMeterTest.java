@@ -209,8 +209,9 @@ final class LoadMeterTest {
     }
 
     /**
-     * A hot slot must be reported together with its hot keys. If the slot were reported first, the planner would move
-     * the slot into a shard of its own, although a single key causes the load.
+     * The meter must not report a busy slot until it can also report the slot's busiest keys. Without the keys, the
+     * planner cannot see that a single key causes the load. The planner would then give the slot a shard of its own,
+     * which only moves the load, because one key cannot be spread over several shards.
      */
     @Test
     void aSlotThatCarriesMostIsToldTogetherWithItsKeys() {

@@ -259,8 +259,9 @@ class SessionTest {
     }
 
     /**
-     * New limits on stored command results take effect only through a log entry. Until that entry, a current node must
-     * retain the same results as a node of the first version.
+     * A shard changes its limits on stored command results only when it applies a log entry with the new limits. Until
+     * then, even a node with newer default limits must use the limits of Elastickv's first version. Old and new nodes
+     * in one cluster thus keep the same results.
      */
     @Test
     void limitsComeIntoForceByTheLog() {

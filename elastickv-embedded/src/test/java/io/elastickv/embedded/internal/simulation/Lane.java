@@ -47,9 +47,10 @@ final class Lane {
     /**
      * The Raft group in which the operation's session was opened.
      *
-     * <p>Each command tells the shard that all of the session's commands below a certain sequence number are finished.
-     * An attempt in the session's own group computes that number afresh. When the operation is redirected away from
-     * that group, the number is saved in {@code ackedBelow}, and all attempts in other groups send the saved number.
+     * <p>Each command carries an acknowledgement: the sequence number below which all of the session's commands are
+     * finished. While an operation stays in the Raft group that opened the session, each attempt computes that number
+     * afresh. When the operation is redirected to another group, the number is saved in {@code ackedBelow}. All
+     * attempts in other groups send the saved number.
      */
     private int home;
 
@@ -69,9 +70,9 @@ final class Lane {
      */
     private long timeNeeded;
     /**
-     * The timestamp to which the current read has advanced the shard's log by sending an {@code AdvanceTime} command.
-     * The value is 0 until that command succeeds. When a range read is retried, the new request includes this
-     * timestamp.
+     * The time that the current read has sent to the shard in an {@code AdvanceTime} command, or 0 until that command
+     * succeeds. A retried range read asks the shard which keys had expired at this fixed time. With the current time
+     * instead, more keys could expire before each retry, and the read might never finish.
      */
     private long timeReached;
 

@@ -33,9 +33,10 @@ record Partition(String prefix, int slot) {
     static final int KEYS = 48;
 
     /**
-     * The partitions of the simulation. Each partition has other keys next to it, so that the simulation can detect a
-     * range operation that exceeds its bounds and hits those keys. Each partition shares its slot with keys of
-     * {@link Keys#EVERYWHERE}. In addition, the first two partitions are adjacent in key order.
+     * The three partitions (groups of sorted keys in one slot) that the simulation uses. Each partition deliberately
+     * has neighboring keys, so a range operation that overruns its bounds hits those keys and is detected. Every
+     * partition shares its slot with some of the simulation's ordinary keys ({@link Keys#EVERYWHERE}). The first two
+     * partitions are also adjacent to each other in key order.
      */
     static final List<Partition> ALL = List.of(of("{R0}p"), of("{R0}q"), of("{R3}p"));
 

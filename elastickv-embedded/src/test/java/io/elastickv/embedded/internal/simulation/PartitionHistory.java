@@ -28,9 +28,10 @@ final class PartitionHistory {
     private static final int OPERATIONS_SHOWN = 12;
 
     /**
-     * The penalty for assuming that a write with an unknown outcome took effect. The search always extends the
-     * candidate order with the highest score. The score is {@code completedOperations - UNKNOWN_WRITE_PENALTY *
-     * unknownWrites}.
+     * Makes the linearizability check prefer explanations in which few writes with an unknown outcome took effect. The
+     * check builds possible orders of the operations step by step, and always extends the order with the highest score.
+     * An order gains one point for each completed operation in it, and loses this many points for each write with an
+     * unknown outcome.
      *
      * <p>Without the penalty, the search would try all subsets of the unknown writes before correcting a wrong order.
      */
@@ -99,9 +100,10 @@ final class PartitionHistory {
         long steps = 0;
         while (!queue.isEmpty()) {
             Configuration current = queue.remove();
-            // A candidate order may apply or leave out each write whose outcome is unknown. Skip this candidate if an
-            // earlier candidate reached the same state and applied no such write that this candidate left out. The
-            // earlier candidate can continue in every way that this candidate can.
+            // Skip this candidate order of operations if an earlier candidate reached the same state and left at least
+            // the same choices open. The choices are the writes with an unknown outcome, each of which can be applied
+            // at most once. For example, the earlier candidate applied only the write A, and this candidate applied A
+            // and B. The earlier candidate can then continue in every way that this one can.
             List<BitSet> earlier =
                     visited.computeIfAbsent(List.of(current.completed, current.entries), key -> new ArrayList<>());
             if (earlier.stream().anyMatch(used -> used.stream().allMatch(current.unknown::get))) {

@@ -116,9 +116,10 @@ final class Placement implements EventSink {
     /**
      * Runs the simulation until the future completes or times out.
      *
-     * <p>This method can return late. The method runs the simulation's events on the calling thread, and one event may
-     * be a whole planning run of another placement driver. The method cannot return until that run has ended. For the
-     * caller, the effect is the same as running on a slow thread.
+     * <p>This method may return well after the future has completed or timed out. While waiting, the method runs the
+     * simulation's events on the calling thread, and cannot return in the middle of an event. One event can last long,
+     * for example if another node plans shard splits and moves in it. To the caller, the delay looks as if its own
+     * thread were slow.
      */
     <T> T get(CompletableFuture<T> future, long nanos)
             throws ExecutionException, InterruptedException, TimeoutException {

@@ -69,8 +69,9 @@ final class RangeWorkload extends Workload {
     }
 
     /**
-     * Returns a key for a transaction to declare. Transactions that declare the same key can be committed together.
-     * Their range reads must then see each other's writes.
+     * Returns the key that a transaction announces to the store before it starts. Half of the transactions announce the
+     * same key, which allows the store to run them as one batch with a single commit. The workload thus tests that a
+     * range read sees the writes of earlier transactions in the same batch.
      */
     private List<Bytes> declaredKey() {
         return keys(random.nextBoolean() ? "shared" : "own" + lastId);

@@ -91,8 +91,9 @@ class PeerProcessTest {
         quickly().until(waiting::isCompletedExceptionally);
         quickly().until(() -> node.channel.view().equals(Set.of("a", "c")));
 
-        // Calls to c must keep working until the node replaces its connection to the silent peer b. The replacement
-        // happens after three timeout periods, of which two remain.
+        // The paused peer b must not disturb calls to the healthy peer c. Keep calling c until the node replaces its
+        // connection to b, which happens once b has been silent for three times the timeout. One timeout has already
+        // passed, so wait for two more.
         await().during(timeout.multipliedBy(2))
                 .atMost(Duration.ofSeconds(30))
                 .until(() -> node.call("c", ECHO, new byte[] {1}).length == 1);

@@ -64,9 +64,9 @@ final class DefaultStack extends OwnedStack {
         // node's view yet.
         multicasts.useMcastXmit(false).setXmitInterval(200).logDiscardMessages(false);
         UNICAST3 unicasts = new UNICAST3();
-        // Acknowledge often, so that the sender can free its copies of sent messages early. UNICAST3 retransmits to a
-        // departed member until the connection close timeout ends. Once the transport has forgotten that member's
-        // address, each retransmission logs a warning. Keep the timeout short to avoid these warnings.
+        // The low acknowledgement threshold lets a sender free its copies of sent messages early. The short connection
+        // close timeout avoids useless warnings. Until that timeout ends, JGroups keeps retransmitting to a member that
+        // has left. Each retransmission logs a warning once the transport has forgotten the member's address.
         unicasts.setAckThreshold(32).setXmitInterval(200).setConnCloseTimeout(4_000);
         STABLE stable = new STABLE().setDesiredAverageGossip(50_000).setMaxBytes(1 << 20);
         GMS membership = new QuietGms()

@@ -41,8 +41,10 @@ final class ForkStack implements BaseStack {
         if (main.isClosed()) {
             throw new IllegalArgumentException("The JGroups channel is closed. Pass an open channel.");
         }
-        // Do not add the FORK protocol to a channel that is already connected. The other members may lack FORK too.
-        // Those members would deliver this node's first message to the application's receiver instead of to Elastickv.
+        // Reject a connected channel that lacks FORK, the JGroups protocol that separates Elastickv's messages from the
+        // application's. Adding FORK now would change only this member, and the members that it is connected to may
+        // lack FORK as well. On those members, Elastickv's first message would be delivered to the application's own
+        // code.
         if (fork == null && (main.isConnected() || main.isConnecting())) {
             throw new IllegalArgumentException("The JGroups channel is connected, but its stack has no FORK protocol."
                     + " Add <FORK/> at the top of the stack on all members, or pass the channel before it is"

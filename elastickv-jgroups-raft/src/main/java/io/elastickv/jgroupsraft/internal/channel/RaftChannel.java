@@ -154,8 +154,9 @@ public final class RaftChannel implements AutoCloseable {
     /**
      * Returns whether all other nodes in the JGroups view satisfy a condition.
      *
-     * <p>If another running node has the same name as this node, this method always returns false. This node may then
-     * see only some of the nodes in the JGroups view, and so cannot test the condition on all nodes.
+     * <p>If another running node has this node's name, the result is always false, because this node cannot test the
+     * condition on all nodes. Of two nodes with one name, the node that joined later sees no peers at all. The node
+     * that joined earlier ignores the later one.
      */
     public boolean allPeersMatch(Predicate<String> condition) {
         Peers peers = links.peers();

@@ -184,8 +184,9 @@ public final class SeedDiscovery extends Discovery {
             heard.add(answer.getPhysicalAddr());
             viewExists |= answer.isServer();
         }
-        // If no node has formed a JGroups view yet, end the search once every seed has answered or is unreachable. If a
-        // view exists, keep searching: JGroups ends the search when it finds the view's coordinator.
+        // End the search for other members early if there is no running JGroups cluster to join. That is the case once
+        // every seed has answered or is unreachable, and no answer came from a member of a cluster. If such a member
+        // has answered, leave the decision to JGroups, which ends the search when it finds that cluster's coordinator.
         if (lookedUp
                 && !viewExists
                 && seeds.stream().allMatch(seed -> heard.contains(seed) || unreachable.test(seed))) {
@@ -215,10 +216,11 @@ public final class SeedDiscovery extends Discovery {
             }
         }
         if (data != null && !data.getAddress().equals(sender) && is_server && !isForeignCoordinator(data)) {
-            // The sender of this response is telling us about a third member. Only cache that member's address. The
-            // member answers the search itself anyway. Passing such entries up the stack would be expensive, because
-            // JGroups' MERGE3 protocol sends one message per entry. With n members, there are n searches with n
-            // responses of n entries each, or n^3 messages.
+            // This entry of a discovery response describes a member other than the sender. Remember the member's
+            // address, but do not pass the entry on to JGroups, because that member sends its own response anyway.
+            // Passing on entries about other members would flood the network, because JGroups' MERGE3 protocol sends
+            // one message per entry. If each of n members received n responses with n entries each, MERGE3 would send
+            // n^3 messages.
             addDiscoveryResponseToCaches(data.getAddress(), data.getLogicalName(), data.getPhysicalAddr());
             if (!known.contains(data.getPhysicalAddr())) {
                 remember(data.getPhysicalAddr());

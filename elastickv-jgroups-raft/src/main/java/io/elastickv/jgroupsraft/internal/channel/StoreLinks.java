@@ -39,15 +39,16 @@ import org.slf4j.LoggerFactory;
  * every JGroups stack:
  *
  * <ul>
- *   <li>The Raft protocols see JGroups views that list only the channel members that currently run the store. A node
- *       announces its store by greeting each new channel member, and sends a goodbye when the node stops. The channel
- *       may therefore have members without a store, and may stay open after the node has stopped.
+ *   <li>This layer hides the channel members that do not run an Elastickv store from the member lists (views) that the
+ *       Raft protocols receive. To make its store known, a node greets each new channel member, and says goodbye when
+ *       it stops. An application can thus include members without a store in its channel, and keep the channel open
+ *       after its node has stopped.
  *   <li>Whatever type of address the JGroups channel uses, the Raft protocols always see {@link ExtendedUUID} addresses
  *       that contain a raft ID. A node gets a new address each time it starts, even if it reuses the same channel.
  *   <li>Sending never blocks and needs bounded memory, and messages may have any size; see {@link PeerLink}.
- *   <li>A large Raft message can delay the heartbeats that are queued behind it. While the large message makes
- *       progress, the Raft protocols on both nodes receive {@link Event#USER_DEFINED} events with the other node's
- *       address. These events take the place of the heartbeats as a sign of life.
+ *   <li>A node does not appear dead merely because its heartbeats are queued behind a large Raft message. As parts of
+ *       the large message arrive or are acknowledged, this layer tells the Raft protocols on both nodes that the other
+ *       node is alive. The notification is an {@link Event#USER_DEFINED} event that holds the other node's address.
  * </ul>
  *
  * <p>Raft messages and RPCs travel in the same {@link Frame}s, which are reliable unicasts of the channel.
@@ -197,9 +198,9 @@ public final class StoreLinks extends Protocol {
      * Sets the addresses of the protocols. This protocol gets the channel's address, and all protocols above get the
      * node's raft address.
      *
-     * <p>JGroups calls {@code setAddress} on every protocol, from the top of the stack downwards. The protocols above
-     * have therefore already received the channel's address when this method runs. This method replaces that address
-     * with the raft address, and JGroups does not overwrite it afterwards.
+     * <p>JGroups calls {@code setAddress} on every protocol, starting at the top of the stack. When this method runs,
+     * the protocols above have therefore already received the channel's address. This method gives them the node's Raft
+     * address instead. They keep the Raft address, because JGroups has already finished with them.
      */
     @Override
     @SuppressWarnings("TypeParameterUnusedInFormals") // JGroups declares the signature.

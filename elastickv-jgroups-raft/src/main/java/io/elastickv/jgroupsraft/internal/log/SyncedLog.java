@@ -32,9 +32,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The log stores no snapshots, because the state is kept in checkpoint files.
  *
- * <p>After {@link #truncate} or {@link #reinitializeTo}, the log's first entry is only a placeholder, which must not be
- * applied or replicated. The placeholder has the correct term but an empty command. If the log kept the real command,
- * an idle node could never delete the segment file that holds the command.
+ * <p>After {@link #truncate} or {@link #reinitializeTo}, the log's first entry is a placeholder with the correct term
+ * and an empty command. Callers must not apply or replicate the placeholder. The command is dropped because a segment
+ * file can be deleted only when none of its entries is needed. On an idle node, the first entry never advances, so
+ * keeping its command would keep its whole file forever.
  *
  * <p>This class is thread-safe. Indexes, terms and cached entries can be read while another thread waits for the disk.
  * A thread must not be interrupted during a call, because the interrupt closes the file and stops the log.

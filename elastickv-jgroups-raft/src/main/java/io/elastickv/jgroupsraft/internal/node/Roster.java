@@ -37,10 +37,10 @@ final class Roster {
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
 
     /**
-     * The period during which this node ignores a peer's status messages that have a lower sequence number than the
-     * peer's latest status. The period starts when that latest status arrives. A lower number normally indicates an
-     * old, delayed message. However, a restarted peer also begins with low numbers, so they are accepted after this
-     * period.
+     * How long after accepting a peer's status message this node ignores that peer's messages with lower sequence
+     * numbers. For example, if message 7 arrives just after message 8, message 7 is outdated and is ignored. The time
+     * is limited because a restarted peer numbers its messages from the beginning again, and must not be ignored
+     * forever.
      */
     private static final long ORDER_NANOS = 2 * TIMEOUT_NANOS;
 
@@ -85,10 +85,10 @@ final class Roster {
         this.fullNodes = fullNodes;
         channel.rpc().register(RpcMethods.NODE_STATUS, (from, payload, responder) -> {
             PeerStatus status = PeerStatus.decode(payload);
-            // A peer that has just entered the JGroups view (the list of connected nodes) needs this node's status. So
-            // reply to a peer's first status message with this node's status, and leave all other replies empty. A peer
-            // that is not in the view yet always gets an empty reply, and receives this node's status when it enters
-            // the view.
+            // Answer with this node's status only once per peer: for the first message after the peer has entered the
+            // JGroups view (the list of connected nodes). All other replies are empty. A peer that sends its status
+            // before it is in the view misses nothing, because this node sends its own status when the peer enters the
+            // view.
             boolean first = received(from, status);
             responder.reply(first ? own().encode() : new byte[0]);
         });

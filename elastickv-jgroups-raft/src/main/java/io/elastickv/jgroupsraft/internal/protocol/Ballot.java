@@ -16,9 +16,10 @@ import org.jspecify.annotations.Nullable;
  * The votes that an election's coordinator has collected in one round of voting. A voter does not choose a candidate.
  * It reports how far its log reaches, and the coordinator picks the leader.
  *
- * <p>The election's coordinator applies Raft's voting rule (section 5.4.1) on behalf of the voters. A voter supports a
- * candidate if the voter's log is not newer than the candidate's log. Each candidate's <em>own</em> log lists the
- * group's members. A candidate wins if a majority of those members support it.
+ * <p>The node that collects the votes (the coordinator) applies Raft's voting rule (section 5.4.1) on behalf of all
+ * voters. A voter counts as supporting every candidate whose log is at least as up to date as the voter's log. A
+ * candidate wins if a majority of the group's members support it. Nodes can disagree about who the members are, so each
+ * candidate is judged by the member list in its <em>own</em> log.
  */
 final class Ballot {
 
@@ -126,9 +127,10 @@ final class Ballot {
      * Returns the members of a new cluster, or null if no cluster may be founded. Founding requires that all founding
      * members have voted with empty logs, and that no voter belongs to another cluster.
      *
-     * <p>Founding a cluster needs the votes of all founding members, not just a majority, because the cluster may
-     * already exist. For example, two of three members could both have empty logs: one has lost its data, and the other
-     * has never received any.
+     * <p>A majority of empty logs does not prove that no cluster exists yet, so founding a cluster needs the votes of
+     * all founding members. Suppose that A and B have committed entries that C never received, and B then loses its
+     * data. B and C are now a majority with empty logs. Without waiting for A's vote, they would found a second
+     * cluster.
      */
     private @Nullable Members found(Members founders) {
         SortedMap<String, Long> seats = new TreeMap<>();
@@ -139,9 +141,10 @@ final class Ballot {
             }
         }
         Members founded = Members.founded(seats);
-        // Check whether any voter has log entries from another cluster, by comparing the cluster IDs. A voter that has
-        // lost its checkpoints no longer knows its cluster ID. If that voter has log entries, it is also treated as
-        // coming from another cluster.
+        // Do not found a cluster if a voter's log entries may come from a different cluster. A voter with entries must
+        // therefore report exactly the ID of the cluster that is being founded. A voter that has entries but has lost
+        // its checkpoints no longer knows its cluster ID. The origin of its entries is unknown, so that voter prevents
+        // the founding too.
         boolean otherCluster = voters.values().stream()
                 .map(Voter::vote)
                 .anyMatch(vote -> vote.lastIndex() > 0 && vote.members().clusterId() != founded.clusterId());

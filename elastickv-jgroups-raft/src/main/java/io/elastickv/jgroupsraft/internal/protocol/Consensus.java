@@ -263,17 +263,18 @@ final class Consensus {
     }
 
     /**
-     * Returns whether this node should handle a message from the sender. A sender in the JGroups view is always
-     * accepted. A sender outside the view is accepted only if the view is too small to hold a majority of the Raft
-     * group.
+     * Returns whether this node should handle a message from the sender. Normally, the sender must be in the JGroups
+     * view, which lists the connected nodes. If the view holds too few nodes for a Raft majority, this node cannot make
+     * progress with those nodes alone, and accepts other senders too.
      *
-     * <p>A sender outside the JGroups view is normally ignored, because this node cannot send requests to it. For
-     * example, a leader may have been removed from the view without noticing. If this node kept following that leader,
-     * this node's requests could not reach the leader.
+     * <p>A node sends requests only to the nodes in its JGroups view, so it normally ignores messages from other nodes.
+     * For example, a follower's view may have dropped the leader, while the leader still sends heartbeats. If the
+     * follower accepted the heartbeats, it would keep following a leader to which it cannot send requests.
      *
-     * <p>If the JGroups view is too small for a majority, this node adds each new sender to its own copy of the view.
-     * Waiting for JGroups to add the sender could take forever: JGroups merges two views only if their coordinators can
-     * reach each other.
+     * <p>A node whose JGroups view (its list of connected nodes) is too small for a Raft majority adds unknown senders
+     * to its own copy of that list. The node does not wait for JGroups to add them, because that might never happen.
+     * JGroups reunites two separated groups of nodes only if one particular node of each group, the coordinator, can
+     * reach the other's coordinator.
      */
     private boolean admit(Address sender) {
         if (view.contains(sender) || view.isEmpty()) {

@@ -158,9 +158,10 @@ final class MemberChanges {
     }
 
     /**
-     * Returns whether the member {@code holder} has stopped responding. Only then may the member's vote pass to a node
-     * that has the same raft ID but another data directory. This rule keeps a second process with the same raft ID from
-     * displacing a running member.
+     * Returns whether the member {@code holder} has stopped responding. A node that appears with the member's raft ID
+     * but a different data directory may be that member after a disk loss, or a second process started by mistake. The
+     * leader gives such a node the member's right to vote only if this method returns true, so a duplicate cannot
+     * displace a running member.
      */
     private boolean isGone(Identity holder) {
         return !holder.equals(node.self)

@@ -18,8 +18,9 @@ import java.util.TreeMap;
  * ID. A seat is tied to one data directory, identified by a random storage ID. A node that has lost its directory
  * therefore loses its seat, although its raft ID is unchanged.
  *
- * <p>A member's seat (its right to vote) can be vacant, which means that it is tied to no data directory. A vacant seat
- * still counts toward the size of the group, but no node can cast its vote.
+ * <p>A member's seat (its right to vote) is <em>vacant</em> if no data directory is registered for the member. A node
+ * may vote only from the registered directory, so no node can vote for a vacant seat. The seat still counts toward the
+ * group's size: with three seats, of which one is vacant, a majority needs both other members.
  *
  * @param clusterId the ID of the cluster to which the members belong, or 0 before the first election
  * @param seats maps each member's raft ID to the ID of the data directory with which the member may vote, or to

@@ -48,8 +48,9 @@ final class RaftLog {
         diskBytes = disk.sizeInBytes();
         base = Math.min(disk.firstAppended(), last);
         if (base == 1 && read(1).internal() && read(1).length() > 0) {
-            // Entry 1 still lists the group's initial members, which shows that the log has never been compacted. A log
-            // that was compacted up to index 1 also starts at index 1, but its entry 1 is an empty placeholder.
+            // The log has never been compacted, so it has base 0, and entry 1 is a real entry. The first index alone
+            // does not show that, because compaction up to index 1 leaves an empty placeholder at index 1. The content
+            // tells the two cases apart: the real entry 1 lists the group's initial members.
             base = 0;
         }
         termsByFirstIndex.put(base, base == 0 ? 0 : read(base).term());

@@ -19,8 +19,9 @@ public final class SafeHeader extends RaftHeader {
     /**
      * The number that identifies this header class to JGroups (its magic number).
      *
-     * <p>A JGroups message stores each of its headers under a numeric key. If a message has both a jgroups-raft header
-     * and a {@code SafeHeader}, the message stores the {@code SafeHeader} under the key {@code ID}.
+     * <p>A JGroups message stores each of its headers under a different numeric key. A {@code SafeHeader} that is a
+     * message's only header uses jgroups-raft's key. If the message also has a jgroups-raft header, the
+     * {@code SafeHeader} uses {@code ID} as its key.
      */
     public static final short ID = 2090;
 

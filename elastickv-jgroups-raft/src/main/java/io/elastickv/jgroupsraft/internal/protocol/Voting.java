@@ -142,8 +142,9 @@ final class Voting {
     }
 
     /**
-     * Withdraws this node's offer to lead in the running election. The offer was sent with this node's vote, so the
-     * election's coordinator may still name this node as the leader. This node then refuses the leadership.
+     * Makes this node refuse the leadership if it wins the running election. In this protocol, one node collects all
+     * votes and picks the leader from the voters that declared themselves able to lead. This node cannot take back the
+     * vote that it has sent, so it may still be picked.
      */
     void withdrawCandidacy() {
         mayAccept = false;
@@ -192,9 +193,9 @@ final class Voting {
                 node.now() + Math.max(TimeUnit.MILLISECONDS.toNanos(election.voteTimeout()), node.timing.voteNanos());
         nextAttemptAt = electionEndsAt + delay(0);
         if (node.now() >= givesWayUntil) {
-            // Until the time givesWayUntil, this node avoided split votes by letting another node coordinate the
-            // election. That time has passed, so add a random delay to avoid repeated split votes, as standard Raft
-            // does.
+            // Add a random delay before the next election attempt, as standard Raft does to avoid split votes. Until
+            // the time givesWayUntil, this node avoided split votes in another way: it let a competing node run the
+            // election. That time has now passed.
             nextAttemptAt += (long) (random.nextDouble() * node.timing.electionNanos());
         }
     }
@@ -210,9 +211,10 @@ final class Voting {
     }
 
     private void count(Ballot ballot) {
-        // Do not found a new cluster too early. A node that has not voted yet may belong to an existing cluster, whose
-        // leader will soon contact this node. Wait until all nodes in the JGroups view have voted, or until the view
-        // has been stable for an election timeout.
+        // An election among nodes with empty logs founds a new cluster, which must not happen if a cluster already
+        // exists. A node whose vote is still missing may belong to such a cluster, whose leader will soon contact this
+        // node. So allow founding only once all connected nodes (the JGroups view) have voted, or the view has been
+        // unchanged for an election timeout.
         boolean mayFound = ballot.hasVotesOf(node.view()) || node.now() - viewChangedAt > node.timing.electionNanos();
         Elected winner = ballot.winner(mayFound);
         if (winner == null) {
@@ -232,9 +234,10 @@ final class Voting {
 
     private Vote ownVote(long preVote) {
         RaftLog log = node.log;
-        // Even a learner (a non-voting member) offers to lead, because it may be the only node that can win after an
-        // interrupted membership change. The node that coordinates the election picks a learner only if no voting
-        // member can win. An elected learner commits the first entry of its term, and then hands the leadership over.
+        // In this protocol, even a learner (a non-voting member) may become the leader, because after an interrupted
+        // membership change it may be the only node that can win. A learner is only a last resort: the node that counts
+        // the votes picks a voting member whenever one can win. An elected learner commits the first entry of its term,
+        // and then hands the leadership over.
         boolean eligible = (log.members().isFounded() || isMember()) && couldServe();
         return new Vote(preVote, log.lastTerm(), log.last(), log.members(), eligible);
     }

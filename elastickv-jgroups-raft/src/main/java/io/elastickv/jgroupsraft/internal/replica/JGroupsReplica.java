@@ -46,9 +46,10 @@ import org.slf4j.LoggerFactory;
  * <p>The replica batches its work. All commands from one iteration of the event loop share a log entry, and all reads
  * from one iteration share a ReadIndex request.
  *
- * <p>The event loop learns of a leadership change later than the Raft protocol does. In the meantime, the event loop
- * may accept commands that it has checked against an outdated lock table. Each batch of commands therefore carries the
- * term that the event loop believed to be current. If the term has changed, the protocol refuses the batch.
+ * <p>Each batch of commands carries the Raft term in which the replica accepted it, and Raft refuses the batch if the
+ * term has changed. The check is needed because the replica's event loop and Raft run on different threads, so the
+ * event loop learns of a leader change late. Until then, the event loop checks commands against its own record of
+ * locked keys, which may be outdated under the new leader.
  *
  * <p>The methods must be called on the event loop, unless they are documented as thread-safe. An exception from the
  * state machine stops the replica and the protocol permanently, so that the node neither votes nor acknowledges
@@ -372,9 +373,9 @@ public final class JGroupsReplica implements CheckpointedReplica {
         }
         recovery.applied(applier.index());
         reads.serve(applier.index());
-        // The caller of freeze() has paused new proposals, and waits until the leader has applied its whole log. The
-        // caller may be notified only if the leader has applied an entry of its own term, and no proposed batch is
-        // still waiting for its outcome.
+        // The caller of freeze() has paused new proposals, and is waiting until this leader has applied its whole log.
+        // Notify that caller only when no further entries can arrive. For that, the leader must have applied an entry
+        // of its own term, and must know the outcome of every batch that it has proposed.
         if (applier.term() == raftStatus.term() && !proposals.hasSubmitted()) {
             freeze.settle(nowNanos, applier.receivedIndex(), applier.index(), raftStatus.term());
         }

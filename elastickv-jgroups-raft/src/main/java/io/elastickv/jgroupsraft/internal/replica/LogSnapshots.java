@@ -30,8 +30,9 @@ final class LogSnapshots implements GroupSnapshots {
     private final ConcurrentNavigableMap<Long, Long> logIndexes = new ConcurrentSkipListMap<>();
 
     /**
-     * The command index of the newest snapshot that was fetched but then rejected, because it did not reach the log
-     * index that the Raft protocol needed.
+     * Identifies the latest fetched snapshot that turned out to be too old for the Raft protocol, so that the next
+     * fetch asks for a newer one. The value is the snapshot's command index, which counts individual commands instead
+     * of log entries.
      */
     private volatile long rejectedCommandIndex;
 
@@ -101,10 +102,10 @@ final class LogSnapshots implements GroupSnapshots {
 
     @Override
     public void fetch(String node, long leastIndex, FetchCallback callback) {
-        // The caller needs a snapshot that reaches the log index leastIndex. The other node, however, identifies
-        // snapshots by command index, which counts commands, and one log entry can hold many commands. This node cannot
-        // convert the log index exactly, so it asks for a command index that may be too low. If the snapshot turns out
-        // to end before leastIndex, locate() rejects it.
+        // The caller needs a snapshot that reaches the log index leastIndex, but the other node identifies snapshots by
+        // their number of commands. One log entry can hold many commands, so this node cannot convert the index
+        // exactly. It therefore asks for a number of commands that may be too low. If the fetched snapshot ends before
+        // leastIndex, locate() rejects it.
         long leastCommandIndex = Math.max(leastIndex, Math.max(machine.appliedIndex(), rejectedCommandIndex) + 1);
         files.fetch(node, leastCommandIndex, new FetchCallback() {
             @Override

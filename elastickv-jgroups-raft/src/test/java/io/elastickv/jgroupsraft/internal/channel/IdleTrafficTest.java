@@ -51,8 +51,9 @@ class IdleTrafficTest {
 
         Endpoint.eventually().until(() -> searches() - searchesBefore >= 3 * NODES);
 
-        // A search should cost about 16 messages. The searching node exchanges four messages with each of four members:
-        // a request, a response, and one JGroups view in each direction.
+        // Each node periodically searches for members from which a network partition has separated it. One search
+        // should cost about 16 messages, because it contacts only four members and exchanges four messages with each.
+        // These messages are a request, a response, and each side's member list (JGroups view).
         double perSearch = (double) (messages() - messagesBefore) / (searches() - searchesBefore);
         assertThat(perSearch).isBetween(1.0, 24.0);
     }

@@ -172,8 +172,9 @@ final class CommitFindingsTest extends Scenario {
         deliver(a, b);
         long firstIndex = a.log().lastAppended();
 
-        // B and C now store the first member change. These two nodes are not a majority of the old members, and not a
-        // majority of the new members either.
+        // The old leader A has sent the removal of E only to B. Next, B becomes the leader and replicates that removal
+        // to C. The removal stays uncommitted, because B knows of only two copies, its own and C's. Two nodes are a
+        // majority neither of the five old members nor of the four new members.
         elect(b, c, d);
         assertThat(b.log().get(firstIndex).internal()).isTrue();
         roundTrip(b, c);

@@ -67,8 +67,8 @@ final class StockDisk implements TestDisk {
     @Override
     public void cutPower() throws Exception {
         boolean losesEntries = hasUnsyncedWrites("logEntryStorage");
-        // The log writes only the vote through "metadataStorage". To simulate the loss of an unsynced write to that
-        // storage, it is enough to clear the vote.
+        // Simulate the loss of unsynced metadata by clearing the stored Raft vote. Nothing else needs clearing, because
+        // the vote is the only value that FileBasedLog writes through the file object checked here.
         if (hasUnsyncedWrites("metadataStorage")) {
             log.votedFor(null);
         }

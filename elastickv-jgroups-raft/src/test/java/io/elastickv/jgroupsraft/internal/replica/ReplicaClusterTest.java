@@ -170,9 +170,10 @@ class ReplicaClusterTest {
             onLeader.awaitMore(50);
             cluster.isolate(leader);
             onFollower.awaitMore(50);
-            // The deposed leader must need a snapshot to catch up. When the partition heals, however, JGroups
-            // retransmits the entries that the new leader has already sent. So write more data than a leader sends
-            // without an acknowledgement.
+            // Write enough data that the isolated old leader can catch up only through a snapshot. Compacting the new
+            // leader's log is not sufficient: when the partition heals, JGroups redelivers all entries that were
+            // already sent to the old leader. However, a leader stops sending once a certain amount is unacknowledged.
+            // Write more than that amount, so that some entries are compacted without ever being sent.
             Bytes filler = Bytes.utf8("filler");
             for (int i = 0; i < 80; i++) {
                 cluster.store(follower).put(filler, Bytes.copyOf(new byte[64 << 10]));

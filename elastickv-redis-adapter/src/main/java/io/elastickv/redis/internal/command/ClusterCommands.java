@@ -22,8 +22,9 @@ final class ClusterCommands {
      * and presents the node as a replica. Without these entries, a Lettuce client that reads from replicas would fail
      * on a master that has no replica.
      *
-     * <p>Send the duplicate node entries only to the Lettuce client. Lettuce identifies nodes by ID, so it treats the
-     * duplicates as additional nodes. Other clients identify nodes by address and must not see an address twice.
+     * <p>Only Lettuce may receive a {@code CLUSTER NODES} reply that lists a node twice, under two IDs. Lettuce tells
+     * nodes apart by ID, so it sees two separate nodes, as intended. Other clients tell nodes apart by address, and
+     * must not see an address twice.
      */
     private static final String LETTUCE = "lettuce";
 

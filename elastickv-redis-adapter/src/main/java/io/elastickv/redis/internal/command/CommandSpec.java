@@ -380,9 +380,10 @@ public final class CommandSpec {
     }
 
     /**
-     * Defines a command whose behavior depends on earlier commands of the same connection. Such a command is processed
-     * in two phases. As soon as the command arrives, the function {@code value} is called and returns a handler. That
-     * handler runs later, after the earlier commands on the same keys have completed.
+     * Defines a command, such as {@code EXEC}, that must capture the connection's state on arrival but does its work
+     * later. The given function is called as soon as the command arrives, so it sees the state that the preceding
+     * commands have set up. The function returns the handler that does the work. The handler runs once the earlier
+     * commands on the same keys have completed.
      */
     CommandSpec onArrival(Function<Call, Handler> value) {
         arrival = value;

@@ -33,9 +33,10 @@ import org.jspecify.annotations.Nullable;
  * <p>The overlay collects the commands' writes in memory, and later commands see those writes. For example, if a
  * command sets a key's expiry to a time in the past, the key is absent for the following commands, as in Redis.
  *
- * <p>All commands of a transaction see the same current time, taken from the store's clock if possible. This class can
- * learn the store's time only when a command reads a stored key that expires. The store's time is then the key's expiry
- * time minus its remaining time to live. If the commands read no such key, this class uses the Redis adapter's clock.
+ * <p>All commands of a transaction see the same current time, preferably from the store's clock. This class cannot read
+ * that clock directly, but can compute the time from any stored key with an expiry that the commands read. For example,
+ * if a key expires at 12:05 and has 5 minutes left, the store's time is 12:00. If the commands read no such key, this
+ * class uses the Redis adapter's own clock.
  *
  * <p>If a Redis command sets an expiry time, the store checks whether that time has already passed when the transaction
  * commits. This check always uses the store's clock, even if the transaction's commands took the current time from the
@@ -116,9 +117,9 @@ final class Overlay {
     }
 
     /**
-     * Fetches the values of several keys in one request, so that each value does not cost a separate round trip.
-     * Without this method, the store would preload only a few of a transaction's values. The method fetches no more
-     * bytes than a transaction may read.
+     * Fetches the values of several keys in one request, up to the number of bytes that a transaction may read. When a
+     * transaction starts, the store loads the values of its keys in advance, but only up to a smaller size limit.
+     * Without this method, each remaining value would cost a separate round trip.
      */
     void prefetchValues(List<Bytes> keys) {
         if (keys.size() < 2) {
@@ -268,8 +269,9 @@ final class Overlay {
         if (!entry.expirySet || !(entry.expiry instanceof Expiry.At)) {
             return false;
         }
-        // Mark the key as read. If the stored key has an expiry, its time to live lets the overlay compute the current
-        // time on the store's clock.
+        // Add the key to readKeys so that now() can use the store's clock instead of the Redis adapter's clock. now()
+        // searches readKeys for a stored key with an expiry. That key's expiry time minus its remaining time to live is
+        // the store's current time.
         readKeys.add(key);
         return time(entry.expiry) <= now();
     }

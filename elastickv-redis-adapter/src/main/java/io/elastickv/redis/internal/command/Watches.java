@@ -27,9 +27,10 @@ final class Watches {
     /**
      * The version and the expiry of a key at one moment, used to detect a change.
      *
-     * <p>During {@code EXEC}, the store may report the version 0 for a key. The store commits several transactions
-     * together, and 0 means that an earlier transaction of this group has just written the key. Such a key must count
-     * as changed. No special case is needed, because the version that {@code WATCH} recorded is never 0.
+     * <p>The comparison of versions also detects a write that is not committed yet. The store can commit several
+     * transactions together, and an earlier one of them may have written a watched key. {@code EXEC} then reads the
+     * version 0 for that key. {@code WATCH} never records the version 0, so the two versions differ, and the key
+     * correctly counts as changed.
      */
     private record Seen(long version, Optional<Instant> expiresAt) {
 

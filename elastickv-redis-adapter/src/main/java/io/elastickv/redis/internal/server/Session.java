@@ -76,9 +76,9 @@ final class Session implements ClientState {
     }
 
     /**
-     * Returns whether the reply to the command that has just run must be suppressed. {@link #suppressNext} makes this
-     * check before the command runs, but the command may change the reply mode. For example, {@code CLIENT REPLY ON}
-     * starts while replies are off, but must get a reply.
+     * Returns whether the reply mode still suppresses a command's reply after the command has run. The answer that
+     * {@link #suppressNext} gave before the command is not final, because the command itself can change the mode. For
+     * example, {@code CLIENT REPLY ON} starts while replies are off, but must get a reply.
      */
     boolean suppresses() {
         boolean result = replies == ReplyMode.OFF || skipping;

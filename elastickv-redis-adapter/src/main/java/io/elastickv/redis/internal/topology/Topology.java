@@ -32,8 +32,9 @@ import java.util.Optional;
  *       the first shard that the node follows, and reports that shard's leader as the master.
  * </ul>
  *
- * <p>If every node leads a shard, all nodes are reported as Redis masters, and no master has replicas. For clients that
- * require replicas, {@link #followers()} lists nodes a second time, as replicas.
+ * <p>Some clients require every Redis master to have a replica, but a node that leads a shard is always reported as a
+ * master. If all nodes lead shards, no node is left to report as a replica. For those clients, {@link #followers()}
+ * provides extra entries, in which the same nodes appear as replicas under different IDs.
  */
 public final class Topology {
 
@@ -253,9 +254,9 @@ public final class Topology {
      * an existing node under a different ID, and presents the node as a replica of a master. Clients can safely read
      * from these pretended replicas, because any node can serve reads of any key.
      *
-     * <p>Suppose that node B leads one or more shards in which node A is a Raft follower. The returned list then has
-     * one entry that presents A to Redis clients as a replica of B. The entry is omitted if {@link #nodes()} already
-     * presents A that way.
+     * <p>This method derives its entries from the Raft roles. If node A follows node B in at least one shard, the
+     * result has one entry that says "A is a Redis replica of B". The exception is a node A that {@link #nodes()}
+     * already lists as B's replica, because a second entry would add nothing.
      */
     public List<Node> followers() {
         return followers;

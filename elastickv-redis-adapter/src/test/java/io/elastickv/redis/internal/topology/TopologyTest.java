@@ -72,8 +72,9 @@ class TopologyTest {
     }
 
     /**
-     * Tests that a master is listed as a replica of another master only under a second ID. Real Redis never lists a
-     * master as a replica, and some clients reject a reply that does.
+     * Tests that no node ID appears as both a master and a replica. Real Redis never reports that combination, and some
+     * clients reject it. A node that leads one shard and follows another must therefore use a second ID for its entry
+     * as a replica.
      */
     @Test
     void mastersAreReplicasOnlyUnderAnotherId() {

@@ -145,8 +145,9 @@ final class BackgroundWrites {
                 write.failuresBefore = failures;
                 budget.add(value.length());
             }
-            // All caches share the budget. If this cache has only a few queued writes, other caches must have used up
-            // the budget, so do not clear this cache.
+            // If the queued writes exceed their heap limit, replace this cache's queue with a single clear of the
+            // cache, which frees the heap and leaves no outdated value. All caches share that limit, though. If this
+            // cache has only a few queued writes, other caches have caused the excess, so leave this cache alone.
             full = budget.isExceeded() && waiting.size() > MAX_RUNNING;
         }
         if (full) {
@@ -323,9 +324,10 @@ final class BackgroundWrites {
     }
 
     /**
-     * Returns the value that a write should store, or null for a removal. If another write failed while this write was
-     * queued, there may have been an outage during which other nodes changed the key. The queued value could then be
-     * outdated, so this method first turns the write into a removal.
+     * Returns the value that a queued write should store, or null if the write should remove the key. A put becomes a
+     * removal if any other write failed while the put was waiting. Such a failure suggests that this node was cut off,
+     * and other nodes may have updated the key in the meantime. Storing the queued value could then leave outdated data
+     * in the cache, whereas a removal causes only a cache miss.
      */
     private @Nullable Bytes currentValue(Write write) {
         if (write.value != null && !write.started && write.failuresBefore != failures) {

@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads and writes the entries of one cache in the cluster. Thread-safe.
  *
- * <p>Each operation has a blocking and a non-blocking form. The blocking form calls the node's blocking API instead of
- * waiting for a future. The blocking form is therefore safe even on the threads that complete the node's futures.
+ * <p>Each operation is implemented twice, once with the node's blocking API and once with its asynchronous API. The
+ * blocking form does not simply wait for the asynchronous form's future, because the caller may be on a thread that
+ * completes the node's futures. Such a thread could wait forever for a future that it must complete itself.
  */
 final class CacheEntries implements BackgroundWrites.Target {
     static final String MAP_PREFIX = "spring.cache.";

@@ -34,8 +34,9 @@ import org.apache.commons.logging.LogFactory;
  * <p>Once writers have used up the bytes that the last memory check allowed, they wait for the next check. A burst of
  * writes therefore cannot fill a node unnoticed.
  *
- * <p>A memory check may miss a write that is still in flight. The bytes of such a write are therefore deducted from the
- * bytes that the check allows.
+ * <p>Writes that are in flight while memory use is being measured may be missing from the measurement. Their bytes
+ * therefore count against the next allowance. For example, if a measurement allows the caches to write 10 MB more, and
+ * 2 MB were in flight, only 8 MB remain for new writes.
  */
 final class CacheMemory {
     /** The share of the fullest node's capacity at which caches shrink. */
@@ -62,9 +63,9 @@ final class CacheMemory {
     private static final double SHRINK_BY = 0.1;
 
     /**
-     * Between two memory checks, this cache manager may fill only {@code 1 / WRITERS} of the room that remains until a
-     * node reaches {@link #SKIP_AT}. For example, if 80 MB of room remain, the manager may write 10 MB. The rest is
-     * left for replicas and for other writers.
+     * The divisor that limits how much of a node's free memory this cache manager may fill between two measurements.
+     * Memory counts as free up to {@link #SKIP_AT}, the usage at which caching stops. For example, if 80 MB are free,
+     * this manager may write 80 / 8 = 10 MB. The rest is left for replicas and for other writers.
      */
     private static final int WRITERS = 8;
 
@@ -182,9 +183,9 @@ final class CacheMemory {
         }
 
         /**
-         * Starts a check of the memory use if one is due. The very first check starts at once. A later check waits
-         * until at least one of the unmeasured writes has completed. While all those writes are still in flight, a
-         * check could miss every one of them.
+         * Starts a measurement of the memory use if one is due. The very first measurement starts at once. A later
+         * measurement waits until at least one write has completed that the previous measurement did not cover.
+         * Measuring earlier could show nothing new, because writes that are still in flight may not occupy memory yet.
          */
         private void checkIfDue() {
             if (startedChecks == 0 || (spentShare() >= 0.5 && spent > inFlight)) {
@@ -256,9 +257,9 @@ final class CacheMemory {
             blindCredit = Math.min(MOST_CREDIT, 2 * credit);
             accounts.forEach((map, account) -> unmeasured.put(map, account.unmeasuredBytes));
         }
-        // Prepare a fallback result in case the nodes' memory use cannot be measured. The fallback doubles the number
-        // of bytes that the previous check allowed the caches to write, up to MOST_CREDIT. Writing without a
-        // measurement is safe, because a full node rejects writes itself.
+        // If the nodes' memory use cannot be measured, let the caches keep writing. Each measurement normally sets how
+        // many bytes the caches may write until the next one. Without a measurement, double the previous allowance, up
+        // to 64 MiB (MOST_CREDIT). Guessing is safe, because a full node rejects writes itself.
         Verdict verdict = new Verdict(true, false, blindCredit, false);
         try {
             verdict = measureAndTrim(blindCredit);

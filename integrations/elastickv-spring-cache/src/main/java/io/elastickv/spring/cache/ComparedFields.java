@@ -22,12 +22,15 @@ import org.springframework.util.ReflectionUtils;
  * stored key. If another field were stored, two equal keys could be stored differently, and an eviction could miss the
  * entry.
  *
- * <p>The fields are found by experiment. This class copies the key, leaves one field of the copy unset, and calls
- * {@code equals}. If the copy still equals the key, the field is dropped and stays unset in all further copies.
+ * <p>This class finds out by experiment which fields a cache key's {@code equals} ignores. For each field in turn, it
+ * makes a copy of the key with that field unset (null, zero or false). If the copy still equals the key, the field is
+ * not needed to identify the key. Such a field is left out of the result, and also stays unset while the remaining
+ * fields are tested.
  *
- * <p>Dropping the fields that {@code equals} ignores never makes two unequal keys look the same. Suppose that keys A
- * and B have the same remaining fields, with the same values. Let C be a copy with only those fields. While dropping
- * fields, this class has checked that C equals A and that C equals B. Since {@code equals} is transitive, A equals B.
+ * <p>Leaving fields out never makes two unequal cache keys look the same. This class leaves a field out only after
+ * confirming that the reduced copy still equals the original key. So if two keys are reduced to the same fields and
+ * values, both keys equal the same reduced copy. Because {@code equals} is transitive, the two keys then equal each
+ * other.
  */
 final class ComparedFields {
     private record Layout(ObjectInstantiator<?> instantiator, List<Field> fields) {}
@@ -46,8 +49,9 @@ final class ComparedFields {
                         .sorted(Comparator.comparing(Field::getName))
                         .forEach(fields::add);
             }
-            // Put the transient fields first, so that they are the first candidates to be left out of the stored key. A
-            // transient field often only caches a value that is computed from other fields.
+            // The method of() goes through a key's fields in this order, and discards each field that equals can do
+            // without. Put transient fields first, because they often just cache a value that is computed from other
+            // fields. If equals can work from either, the cached value is then discarded and its source is kept.
             fields.sort(Comparator.comparing(field -> !Modifier.isTransient(field.getModifiers())));
             return ownerOfEquals(type) != Object.class && fields.stream().allMatch(Field::trySetAccessible)
                     ? Optional.of(new Layout(new SpringObjenesis().getInstantiatorOf(type), fields))

@@ -25,17 +25,20 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>A write or an extension stores the entry for 10 minutes (10/8).
- *   <li>When a node reads the entry, the node checks how much time the entry has left. Each node makes this check at
- *       most once per minute (1/8).
+ *   <li>When a node reads a cache entry, the node checks how soon the entry expires. Each node checks an entry at most
+ *       once per minute, which is one eighth of the 8-minute time to idle.
  *   <li>If less than 9 minutes (9/8) remain, the node extends the expiry.
  * </ul>
  *
- * <p>In this example, an entry stays for at least 8 minutes after every read. A read that makes the check leaves the
- * entry with at least 9 minutes. A read that skips the check comes at most 1 minute after a check, so at least 8
- * minutes still remain.
+ * <p>An entry survives for the full time to idle after every read, even if the read does not extend the expiry. With a
+ * time to idle of 8 minutes, a node that is reading an entry makes sure once per minute that at least 9 minutes remain.
+ * Any other read on that node comes at most 1 minute later, so at least 8 minutes still remain.
  *
- * <p>An entry's expiry is extended at most about eight times during one time-to-idle period. The entry's shard reports
- * how much time the entry has left, so a wrong clock on the reading node does no harm.
+ * <p>Even a constantly read entry causes only about eight writes per time-to-idle period. After each extension of the
+ * expiry, an eighth of that period must pass before the next extension is due.
+ *
+ * <p>A wrong clock on the reading node does not disturb the time to idle, because the shard that stores the entry
+ * reports how much time is left.
  */
 final class IdleExpiry {
     private static final int REMEMBERED_KEYS = 4096;

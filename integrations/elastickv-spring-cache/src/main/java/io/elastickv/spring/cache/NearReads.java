@@ -87,9 +87,9 @@ final class NearReads implements BackgroundWrites.Target {
         Value value = cached.get();
         if (value.unreported) {
             value.unreported = false;
-            // Only a read from the cluster extends the entry's expiry, so send such a read and ignore its result.
-            // Ignore a failure too, because this code makes another attempt after the near cache has reloaded the
-            // entry.
+            // A hit in the near cache (this node's local copy) does not reset the entry's idle timeout in the cluster.
+            // So read the entry from the cluster too, just to reset that timeout. A failure of this read can be
+            // ignored: the local copy is reloaded regularly, and the first hit after each reload sends this read again.
             var unused = entries.readAsync(textOf(entries, key));
         }
         return value.found;

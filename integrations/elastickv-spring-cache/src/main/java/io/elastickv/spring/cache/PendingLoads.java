@@ -51,8 +51,9 @@ final class PendingLoads {
         this.entries = entries;
         this.expiry = settings.expiry();
         this.bounded = settings.isBounded();
-        // Name the map of markers after a digest of the cache's map name. Adding a prefix to the name itself could
-        // exceed the maximum length of a map name.
+        // Each cache has a second map, whose keys mark the entries that are being loaded. That map's name contains a
+        // hash of the cache's map name, because a prefix plus the full name could exceed the maximum length of a map
+        // name.
         UUID digest = UUID.nameUUIDFromBytes(entries.name().getBytes(UTF_8));
         this.markers = node.map("spring.loads." + digest, Codecs.utf8(), Codecs.bytes());
     }

@@ -173,10 +173,11 @@ final class SharedLoads {
     /**
      * Returns whether a waiting caller may use the value that another caller has loaded.
      *
-     * <p>A caller may use only a load that began after the caller arrived. An earlier load may have read its value
-     * before the application evicted the key, so that value may be stale. The first load that a caller waits for was
-     * already running when the caller arrived. The caller therefore ignores that load's value and reads the cache
-     * again.
+     * <p>A caller may use only a loaded value whose load began after the caller arrived. An older load may have read
+     * its data before the application evicted the key, so its value may be stale.
+     *
+     * <p>The parameter {@code first} is true if the caller has waited for a load that was already running when the
+     * caller arrived. The caller then ignores that load's value and reads the cache again.
      */
     private static boolean isUsable(Outcome outcome, boolean first) {
         return outcome == Outcome.LOADED && !first;

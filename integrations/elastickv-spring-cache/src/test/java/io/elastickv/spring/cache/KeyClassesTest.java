@@ -57,9 +57,9 @@ class KeyClassesTest {
     }
 
     /**
-     * A key with redundant fields. Its {@code equals} compares the trimmed text, which is computed on first use and
-     * kept in {@code trimmed}. A copy that has only {@code text} equals the key, and so does a copy that has only the
-     * computed {@code trimmed}.
+     * A cache key whose {@code equals} can work from either of two fields. The method compares the field
+     * {@code trimmed}, and computes it from {@code text} if it is still null. Once both fields are set, either field
+     * alone therefore seems unnecessary for identifying the key, but one of them must be kept.
      */
     private static final class Trimmed {
         final String text;

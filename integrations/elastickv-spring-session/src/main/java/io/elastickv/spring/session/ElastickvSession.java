@@ -223,16 +223,18 @@ public final class ElastickvSession implements Session {
     }
 
     /**
-     * Returns the state for a new, separate session. This method is used if two concurrent requests both change the
-     * session's ID, and the other request (the winner) has saved first.
+     * Returns the state of a separate session for a request that has lost a race to change the session's ID. Two
+     * concurrent requests have each given the same session a new ID, and the other request (the winner) has saved
+     * first. The stored session now has the winner's ID, so this request needs a new session under its own ID.
      *
-     * <p>The concurrent request that saved first may have been a login. Copying that request's data to the new session
-     * would give the login to anyone who knows the old session ID (session fixation). The new session therefore
-     * receives none of that request's changes.
+     * <p>The request that loses a race to change the session ID gets a session without any of the winning request's
+     * changes. The winning request may have been a login, and the losing request may come from an attacker who knows
+     * the old ID. Copying the winner's changes would then log the attacker in (session fixation).
      *
-     * <p>The winner may also have been a logout, which the new session must not undo. The new session therefore omits
-     * every attribute that the winner has changed or removed, unless the current request has changed that attribute
-     * too.
+     * <p>The request that loses a race to change the session ID must not undo a logout by the winning request. The
+     * loser's copy of the session still holds the attributes from before the logout. The loser's new session therefore
+     * omits every attribute that the winner has changed or removed. Attributes that the loser has set itself are always
+     * kept.
      */
     synchronized SessionState fork(SessionState own, SessionState winner) {
         Map<String, Bytes> attributes = new HashMap<>(own.attributes());

@@ -32,9 +32,9 @@ record SessionState(
      * Returns the time up to which an access to this session is cheap to record. Until that time, an access only
      * postpones the expiry of the stored entry, and does not rewrite the entry's value.
      *
-     * <p>Applications that still run the previous release read a session's access time only from the stored value, and
-     * ignore the entry's expiry. The value must therefore contain a recent access time. For this reason, an access
-     * after the time that this method returns must rewrite the value.
+     * <p>The access time inside a session's stored value must stay recent. Applications that still run the previous
+     * release read the access time only from that value, and ignore the entry's expiry. An access that comes later than
+     * this method's result must therefore rewrite the value.
      */
     Instant latestAccessWithoutRewrite() {
         if (maxInactive.isNegative()) {
@@ -51,9 +51,10 @@ record SessionState(
     SessionState withAccessImpliedBy(Optional<Instant> expiresAt) {
         Instant implied = expiresAt.map(end -> end.minus(maxInactive)).orElse(accessed);
         Instant latest = latestAccessWithoutRewrite();
-        // Cap the derived time, because it is wrong if the timeout has just changed. For example, a request at 12:00
-        // uses the old timeout of 30 minutes, and postpones the expiry to 12:30. A concurrent request shortens the
-        // timeout to 5 minutes. The derived access time is then 12:25 instead of 12:00.
+        // The access time that is derived from the expiry can be wrong if the session timeout has just changed, so cap
+        // it. For example, a request at 12:00 uses the old timeout of 30 minutes, and sets the expiry to 12:30. A
+        // concurrent request shortens the timeout to 5 minutes. The expiry minus the timeout then gives 12:25, although
+        // the access was at 12:00.
         return implied.isAfter(accessed) ? withAccessed(implied.isAfter(latest) ? latest : implied) : this;
     }
 

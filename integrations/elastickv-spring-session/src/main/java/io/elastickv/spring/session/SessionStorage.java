@@ -110,9 +110,10 @@ final class SessionStorage {
         Instant accessed = own.accessed();
         Optional<SessionState> value;
         try {
-            // Pass the session's key to transact(), so that the store commits concurrent updates of this session
-            // together. Concurrent updates are most frequent for a session that never expires, because every access
-            // rewrites such a session.
+            // Name the session's key in advance, so that the store can combine concurrent updates of this session into
+            // one commit. Combining matters most for a session that never expires. Other sessions usually record an
+            // access just by postponing their expiry, but a session without an expiry must be rewritten on every
+            // access.
             value = store.transact(List.of(sessions.storeKey(key(id))), tx -> rewriteAccess(tx, id, accessed));
         } catch (OverloadedException e) {
             // The node is full and has refused to rewrite the session. Do not fail the request for that, because the
@@ -120,9 +121,10 @@ final class SessionStorage {
             postponeExpiry(id, own.withAccessed(session.latestAccessWithoutRewrite()));
             return;
         }
-        // A concurrent request may have just stored its own, earlier access time. If rewriteAccess considered that time
-        // recent enough, this request's access time was not stored. In that case, postpone the session's expiry, so
-        // that the timeout counts from this request's access.
+        // Make sure that the session's timeout counts from this request's access, even if the transaction above wrote
+        // nothing. For example, this request's access is at 12:00:05, and a concurrent request has just stored
+        // 12:00:00. The transaction skips the write for so small a difference, so postpone the expiry by those 5
+        // seconds here.
         value.filter(stored -> accessed.isAfter(stored.accessed()))
                 .ifPresent(stored -> postponeExpiry(id, stored.withAccessed(accessed)));
         session.accessSaved(value);

@@ -24,9 +24,10 @@ class SpringSessionOnFullNodeIT {
             var concurrent = sessions.findById(session.getId());
             Ballast.fill(cluster);
 
-            // Both accesses must succeed although the node's memory is full. The access after 5 seconds only postpones
-            // the expiry, which the node allows. The access after 120 seconds would normally rewrite the stored
-            // session. The node refuses the rewrite, so that access also just postpones the expiry.
+            // Accessing a session must succeed on a node whose memory is full. Test both ways of recording an access.
+            // An access 5 seconds after the stored access time only postpones the session's expiry, which a full node
+            // allows. An access after 120 seconds exceeds the one-minute limit for that shortcut and tries to rewrite
+            // the session; when the node refuses, it postpones the expiry instead.
             for (int seconds : new int[] {5, 120}) {
                 var reader = sessions.findById(session.getId());
                 reader.setLastAccessedTime(reader.getCreationTime().plusSeconds(seconds));

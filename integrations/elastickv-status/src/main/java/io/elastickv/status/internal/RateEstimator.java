@@ -49,10 +49,10 @@ final class RateEstimator {
     void update(double sample, double seconds) {
         double reports = Math.max(1, Math.floor(seconds - REPORT_DELAY_SECONDS));
         double decay = Math.exp(-reports / AVERAGING_SECONDS);
-        // Each sample is a moving average from the load reports. Skip two kinds of sample that say nothing about the
-        // rate. An unchanged average means that no new report has arrived. An average that has dropped much faster than
-        // it can decay means that a report was incomplete. A report is incomplete, for example, when slots become a hot
-        // spot, because their node then omits those slots from one report.
+        // Each sample is the cluster's moving average of the load. Skip a sample that equals the previous one, because
+        // no new load report has arrived. Also skip a sample if the moving average has fallen much faster than a
+        // complete stop of the traffic could explain. Such a drop means that a node's load report was incomplete. For
+        // example, when slots become a hot spot, their node omits them from one report.
         skipped = !skipped && average > 0 && (sample == average || sample < average * decay / 2);
         if (!skipped) {
             double estimate = (sample - decay * average) / (1 - decay);

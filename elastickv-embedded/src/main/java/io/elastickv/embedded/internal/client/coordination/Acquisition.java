@@ -65,8 +65,9 @@ final class Acquisition {
             fail(e);
             return;
         }
-        // The request may have to queue behind this node's earlier requests to the shard. If the caller is willing to
-        // wait for the lock, the timeout restarts whenever the shard answers one of those earlier requests.
+        // This node limits its lock requests in flight to each shard, so this request may first wait in a local queue.
+        // A caller that is willing to wait for the lock should not time out just because that queue is long. For such a
+        // caller, the request timeout therefore counts from the shard's latest answer to an earlier request.
         long timeoutNanos = store.timeout().toNanos();
         long joinByNanos = store.deadlineNanos();
         tickets.requests.submit(
@@ -105,9 +106,10 @@ final class Acquisition {
         } else {
             hasQueued = true;
             if (answer == Ticket.WAITING && waitNanos < Tickets.ROUND_NANOS) {
-                // The shard may queue a request even if the caller does not want to wait. That happens only if the
-                // lock's permits have been released, but cannot be handed on until a transaction finishes. The
-                // transaction normally finishes very soon, so wait briefly.
+                // Even a caller that does not want to wait can be queued for a lock that was just released. The
+                // previous holder may still be committing a transaction that requires the lock, and the shard grants
+                // the lock only after that commit. A commit normally finishes very soon, so wait briefly instead of
+                // failing.
                 giveUpAfter(waitNanos == 0 ? Tickets.ROUND_NANOS : deadlineNanos - store.nanoTime());
             } else if (answer > 0 && waitNanos == 0 && sent.leftNanos() <= sent.leaseNanos / 2) {
                 giveUpAfter(Tickets.ROUND_NANOS);

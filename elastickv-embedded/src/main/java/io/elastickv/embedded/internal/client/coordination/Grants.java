@@ -95,8 +95,9 @@ record Grants(Store store, Tickets tickets, LockWaits waits) {
     }
 
     /**
-     * Returns a future for the application that completes like {@code own}. If the returned future ends with another
-     * outcome, for example because the application cancels it, {@code abandon} runs.
+     * Returns a new future that completes like {@code own} and can be given to the application. If the application does
+     * not get the value of {@code own}, the cleanup action {@code abandon} runs. For example, {@code own} may fail, or
+     * the application may cancel the returned future.
      */
     private static <T> CompletableFuture<T> handOver(CompletableFuture<T> own, Executor executor, Runnable abandon) {
         CompletableFuture<T> given = new CompletableFuture<>();

@@ -87,10 +87,10 @@ final class LockSession {
         }
 
         /**
-         * Returns whether the next renewal command should include this ticket (lock request). If a renewal has stayed
-         * unanswered for a while, the ticket is included again, because the message may be lost. A session with many
-         * tickets waits longer before this repetition, because large extra commands would make a slow shard even
-         * slower.
+         * Returns whether the next lease renewal should include this ticket (lock request). If a renewal stays
+         * unanswered for an eighth of the lease, the message may be lost, so the ticket is sent again. A session with
+         * many tickets resends only after three eighths of the lease, because large extra commands would make a slow
+         * shard even slower.
          */
         boolean needsRenewal(long nowNanos) {
             long repeatNanos = leaseNanos / 8 * (claims.size() < MANY_TICKETS ? 1 : 3);
@@ -156,8 +156,9 @@ final class LockSession {
     private void onNews(CoordinationAnswer.TicketState state) {
         SessionClaim claim = claims.get(state.id());
         if (claim == null) {
-            // If the outcome of the lock request was unknown, the shard may apply the request after the release. The
-            // request must then be released a second time.
+            // The shard reports a lock request that this node has already given up. This can happen if the request got
+            // no answer, the node sent a release, and the shard applied the delayed request only after that release.
+            // Send another release, or the request would stay in the shard.
             SessionClaim stray = new SessionClaim(new Ticket(state.id(), 0, 0, 0, ""), state.slot(), "");
             stray.sendRelease();
         } else if (state.token() > 0) {

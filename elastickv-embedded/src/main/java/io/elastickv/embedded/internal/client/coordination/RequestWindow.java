@@ -23,9 +23,9 @@ final class RequestWindow {
         /**
          * Sends the command. The request is in flight until the returned future completes.
          *
-         * @param progressNanos the time at which the request's timeout may start to run. By default, this is the time
-         *     when the request was submitted. If the shard answered other requests while this request was queued, the
-         *     time of the shard's latest answer is used instead.
+         * @param progressNanos the time from which the request's timeout can be counted, so that waiting behind other
+         *     requests does not use up the timeout. This is the time when the request was submitted, or the time when
+         *     the shard last answered another request, whichever is later.
          */
         CompletableFuture<?> send(long progressNanos);
     }

@@ -12,9 +12,9 @@ public final class SessionExpiry {
     private SessionExpiry() {}
 
     /**
-     * Updates how long the lock leases in one replica have gone without a renewal. If the replica is the leader, also
-     * sends the commands that are due, such as those that end expired sessions. Must be called on the replica's event
-     * loop.
+     * Checks one replica for nodes that have stopped renewing the leases of their locks. Every replica tracks the time
+     * since each renewal, but only the leader sends the commands that end an expired lease and hand its locks on. Must
+     * be called on the replica's event loop.
      *
      * @param clockMillis the clock with which the replica would stamp a command
      */

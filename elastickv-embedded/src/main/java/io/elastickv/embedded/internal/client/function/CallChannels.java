@@ -18,13 +18,13 @@ import java.util.Map;
  * Assigns a {@link CallId} to each function call that this node sends to another node. The ID places the call in a
  * <em>channel</em>, which is a group of calls whose results are stored in one entry.
  *
- * <p>The results of several function calls are stored in one shared entry. If unrelated calls shared an entry, their
- * writes to that entry could conflict. Calls therefore share an entry only if their first key is the same. Calls with
- * the same first key wait for each other anyway.
+ * <p>The cluster stores the results of function calls for retries, and several calls can share one entry. Unrelated
+ * calls would conflict needlessly if they wrote to the same entry. Concurrent calls therefore share an entry only if
+ * they have the same first key, because such calls wait for each other anyway.
  *
- * <p>A call's result normally stays in its channel's entry until a later call reuses the channel. Large results in many
- * unused channels could fill the replicas' memory. This class therefore limits their total size, and selects the oldest
- * for removal. Thread-safe.
+ * <p>This class also limits the memory that the results of finished calls occupy on the replicas. A stored result
+ * normally stays until a later call overwrites its entry, which may never happen. Once the large results exceed
+ * {@link #MAX_IDLE_BYTES} in total, this class selects the oldest for removal. Thread-safe.
  */
 final class CallChannels {
 
@@ -48,8 +48,8 @@ final class CallChannels {
     /**
      * The results that an idle channel has left in the cluster.
      *
-     * @param id the call ID for the request that removes the results. The ID names the channel, and states that all of
-     *     the channel's earlier calls have ended, so that their results are no longer needed.
+     * @param id the call ID that the request to delete these results must carry. The ID tells the shard which entry
+     *     holds the results, and that no caller is waiting for any of them.
      * @param bytes an upper bound for the size of the results
      */
     record StoredResults(int slot, CallId id, long bytes) {}

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends one function call to the node that should run the function, and sends the call again if that node fails. Each
- * transmission is called a <em>copy</em>. All copies have the same ID, so at most one copy takes effect, and every copy
- * returns that copy's result. Thread-safe.
+ * transmission is called a <em>copy</em>. All copies carry the same ID, so the function takes effect at most once. A
+ * copy that arrives after the function has taken effect returns the stored result. Thread-safe.
  *
  * <p>Until cluster version 3 is active, a call has no ID. A call without an ID is never sent again once it may have
  * reached the other node.
@@ -133,9 +133,9 @@ final class RoutedCall {
                     + " or on the leader of the key's shard; register the function on every node"));
             return;
         }
-        // A call ID keeps a call from taking effect twice. Running the call on this node needs an ID in only one case:
-        // the call was sent to another node earlier and may still take effect there. Retries of this node's own commit
-        // need no ID, because the client session already deduplicates them.
+        // Attach a call ID, which keeps the function from taking effect twice, only if the call was sent to another
+        // node earlier and may still run there. A call that runs only on this node needs no ID. Its commit is an
+        // ordinary write, and the shard already recognizes retries of ordinary writes.
         Futures.consume(node.runner.run(nextCopy(inDoubt), blocking), this::finish, this::fail);
     }
 
@@ -238,8 +238,9 @@ final class RoutedCall {
             recorded = answer.recorded();
             result.complete(answer.body());
         } else if (answer.recorded() && answer.outcome() == FunctionAnswer.Outcome.UNKNOWN) {
-            // An earlier attempt of the call took effect, but its result was too large to store for retries. Wait,
-            // because the answer to that earlier attempt may still arrive.
+            // This answer to a retry says that the function has already run, but that its result was too large to be
+            // stored. Only the response to the original request contains the result, and that response may merely be
+            // slow. Fail the call only after all requests that were sent for it have ended.
             Runnable giveUp = () -> result.completeExceptionally(answer.toException(request.name()));
             Futures.ignore(Futures.all(sentCopies.stream()).thenRun(giveUp), "waiting for an earlier copy of a call");
         } else if (answer.recorded()) {

@@ -69,8 +69,9 @@ final class AgeSample {
      * Returns whether the entries added so far are representative of the whole map. The result is false if one sampled
      * slot holds too many of the entries, or if the number of entries is far from {@code expected}.
      *
-     * <p>The comparison with {@code expected} also detects a crowded slot that was not sampled. If hash tags put many
-     * of the map's keys into such a slot, the sampled slots hold fewer entries than expected.
+     * <p>The comparison with {@code expected} can reveal a crowded slot even if that slot was not sampled. For example,
+     * suppose that hash tags put half of the map's keys into one slot outside the sample. The sampled slots then hold
+     * only about half as many entries as expected, which shows that the keys are spread unevenly.
      *
      * @param expected the number of entries that the sampled slots would hold if all slots held the same number
      */
@@ -81,13 +82,14 @@ final class AgeSample {
     /**
      * Returns a predicate that accepts approximately the {@code count} oldest of the map's {@code size} entries.
      *
-     * <p>Write times are known only roughly, as time intervals (see {@link WriteTimeline}). The predicate accepts all
-     * entries of the oldest interval, then all entries of the next interval, and so on. From the last of these
-     * intervals, the predicate accepts only enough entries to reach {@code count}.
+     * <p>Entries are selected by the time interval in which they were written, because exact write times are unknown
+     * (see {@link WriteTimeline}). For example, suppose that the 250 oldest entries are wanted, and that each interval
+     * has 100 entries. The returned predicate then accepts all entries of the two oldest intervals, and half of the
+     * entries of the third interval.
      *
-     * <p>Entries written in the same time interval can be ordered by age only if they belong to the same shard. Suppose
-     * that 30 % of an interval's entries are needed to reach {@code count}. The predicate then accepts, from each
-     * shard, the oldest 30 % of the entries in that interval.
+     * <p>If only some of the entries that were written in one time interval are wanted, every shard contributes the
+     * same fraction. For example, to select 30 % of these entries, the returned predicate accepts the oldest 30 % from
+     * each shard. No better choice is possible, because version numbers show the order of writes only within one shard.
      */
     Predicate<Age> oldest(long count, long size) {
         if (sample.isEmpty()) {

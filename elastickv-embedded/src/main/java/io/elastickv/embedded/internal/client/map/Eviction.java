@@ -69,8 +69,9 @@ final class Eviction {
     }
 
     /**
-     * Records the current version of every shard, from which the ages of entries are later estimated, and returns the
-     * size of the map. Must be called before {@link #run}.
+     * Returns the size of the map, and records the version number that each shard's writes have reached by now.
+     * Eviction uses the recorded numbers to estimate ages: an entry with a higher version was written after this call.
+     * This method must be called before {@link #run}.
      */
     CompletableFuture<Long> measure() {
         return timeline.mark().thenCompose(marked -> pages.count());

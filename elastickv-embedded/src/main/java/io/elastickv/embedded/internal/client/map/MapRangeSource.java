@@ -67,8 +67,9 @@ final class MapRangeSource implements RangeSource {
         }
 
         /**
-         * Continues the deletion. In {@code slots}, only the part {@code rest} of the key range is left to delete. In
-         * all higher slots, the whole key range is deleted.
+         * Continues to delete a key range, shard by shard. In {@code slots}, the deletion may already have begun, so
+         * this method deletes only the remaining keys, {@code rest}. In all higher slots, this method deletes the whole
+         * key range.
          */
         CompletableFuture<Long> from(SlotRange slots, KeyInterval rest) {
             RangeQuery query = new RangeQuery.MapPage(

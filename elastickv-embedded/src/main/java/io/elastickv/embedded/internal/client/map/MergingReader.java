@@ -165,9 +165,10 @@ final class MergingReader implements RangeSource.Reader {
     }
 
     /**
-     * Returns the query for the next page of a run, which is the sorted stream of entries from one shard's range of
-     * slots. The first page is a little larger than the run's share of the wanted entries, {@code wanted / allRuns}.
-     * Later pages are larger still, because the shard must search every slot of the range for each page.
+     * Returns the query for the next page of one run (the sorted stream of entries from one shard). If 1,000 entries
+     * are wanted from 10 runs, each run will supply about 100, so a run's first query asks for a little more than 100.
+     * Later queries ask for larger pages, so that fewer queries are needed. Even a query for a small page is expensive,
+     * because the shard must search every slot of the run.
      */
     private RangeQuery.MapPage nextQuery(Run run, int wanted, int allRuns) {
         long share = Math.min(wanted, MIN_RUN_ENTRIES + 5L * wanted / (4L * allRuns));

@@ -206,9 +206,9 @@ final class NearEntries<V> {
     }
 
     void invalidate(Bytes storeKey) {
-        // Do not use computeIfPresent, which would leave an entry in place that has expired because it was idle. A
-        // concurrent read could then make that outdated entry valid again. The method compute removes such an entry
-        // too.
+        // Remove the entry with compute, not with computeIfPresent. If an entry has gone unread for too long
+        // (expireAfterAccess), computeIfPresent treats it as absent and leaves it in the cache. A concurrent read could
+        // then reset the entry's idle time, and the cache would return the outdated value again.
         cache.asMap().compute(storeKey, (key, entry) -> {
             if (entry != null && entry.hasValue()) {
                 invalidations.increment();

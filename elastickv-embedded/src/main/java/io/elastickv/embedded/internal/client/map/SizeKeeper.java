@@ -22,9 +22,10 @@ final class SizeKeeper {
      * The minimum for {@link #slack}. The slack is the number of entries by which the map's estimated size may exceed
      * the maximum before writers must wait.
      *
-     * <p>The slack must not be too small, because the size estimate is often too high. Between two counts of the map's
-     * entries, the estimate assumes that every write adds an entry. With little slack, even writes that only replace
-     * entries would have to wait for the next count.
+     * <p>Writers are allowed to exceed the map's maximum size by a generous margin, because the size is often
+     * overestimated. Until the entries are next counted, every write is assumed to have added an entry, even if it only
+     * replaced a value. With a small margin, such writes would soon make the map look overfull, and writers would be
+     * blocked until a new count corrected the estimate.
      */
     private static final long LEAST_SLACK = 1_000;
 
@@ -40,9 +41,11 @@ final class SizeKeeper {
      * COUNTS_PER_FILL} entries, or earlier. For example, with a maximum of 6,400 entries, a count is due after at most
      * 100 writes.
      *
-     * <p>The entries must be counted regularly even while the map has room, because counting also records each shard's
-     * current version in the {@link WriteTimeline}. Eviction later estimates an entry's age by comparing the entry's
-     * version with the recorded versions.
+     * <p>The map's entries are counted regularly even while the map has room, because eviction later needs the counts
+     * to tell old entries from new ones. Entries have no timestamps, only version numbers that grow with each write to
+     * a shard. Each count therefore notes in the {@link WriteTimeline} which version every shard has reached. For
+     * example, if two successive counts noted versions 100 and 200 for a shard, that shard's entry with version 150 was
+     * written between those counts.
      */
     private static final int COUNTS_PER_FILL = 64;
 

@@ -107,9 +107,10 @@ public sealed class StoreMap<K, V> implements TransactionalMap<K, V> permits Sto
     }
 
     /**
-     * Returns a future that waits first for {@code write}, and then for eviction to make room in the map. The future
-     * has the same outcome as {@code write}. When the write has ended, this method reports it to {@link #written}. A
-     * failed write is reported too, because it may have been applied anyway.
+     * Delays the outcome of {@code write} until eviction has made room in a size-limited map. When the write has ended,
+     * this method calls {@link #written}, which adds the written entries to the map's estimated size and does the
+     * waiting. The entries of a failed write are added too, because that write may have been applied anyway. The
+     * returned future then completes with the result or exception of {@code write}.
      */
     <T> CompletableFuture<T> bounded(Store by, int entries, CompletableFuture<T> write) {
         if (bound == null) {

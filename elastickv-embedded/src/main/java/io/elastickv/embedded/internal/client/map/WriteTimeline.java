@@ -82,8 +82,10 @@ final class WriteTimeline {
      * Appends a mark, which records every shard's version at one moment. The marks divide time into intervals. If there
      * are too many marks, the method drops one mark, and the two intervals next to that mark become one.
      *
-     * <p>When two time intervals must be joined, the method picks the neighboring pair that is shortest in relation to
-     * its age. Recent intervals thus stay short, and old intervals grow.
+     * <p>The timeline keeps recent time intervals short and lets old intervals grow. When there are too many intervals,
+     * this method joins the two neighbors that are shortest in relation to their age. For example, an old pair with a
+     * total length of 10 and an age of 100 is joined before a recent pair with a length of 2 and an age of 4. Lengths
+     * and ages are counted in calls of {@link #mark}.
      */
     private void add(Mark newest) {
         marks.add(newest);

@@ -101,8 +101,9 @@ final class Attempt implements AutoCloseable {
      * Returns an upper estimate of the current time at the leader of a key's shard. Callers use the estimate to decide
      * whether the key may have expired.
      *
-     * <p>If the leader is probably another node and has not reported its time, the result is {@link Long#MAX_VALUE}.
-     * Callers then assume that any expiry time may have passed.
+     * <p>This method returns {@link Long#MAX_VALUE} if it cannot estimate the clock of the shard's leader. Callers then
+     * treat every expiry time as possibly in the past. The case arises if no read has returned the leader's time, and
+     * this node cannot use its own clock instead because the leader is probably another node.
      */
     long latestLeaderMillis(Bytes key) {
         long reported = draft.reads.leaderMillis(key);
@@ -112,8 +113,10 @@ final class Attempt implements AutoCloseable {
     /**
      * Measures how far the clock of a shard's leader differs from this node's clock. Blocks at most once per attempt.
      *
-     * <p>Before cluster version 3, query results do not include the leader's current time. This method therefore reads
-     * a key that has an expiry. The key's expiry time minus its remaining time to live is the leader's current time.
+     * <p>A key's remaining time to live must be calculated with the leader's clock, but query results include the
+     * leader's time only from cluster version 3 on. In earlier versions, this method derives that time from the
+     * metadata of a key that has an expiry. For example, if the leader says that the key expires at 12:00:10 and has 4
+     * seconds left, the leader's clock shows 12:00:06.
      */
     void measureLeaderClock(Bytes expiringKey, long callDeadlineNanos) {
         if (leaderClockOffset.isEmpty() && !store.isActive(ClusterVersion.THIRD)) {
@@ -205,9 +208,10 @@ final class Attempt implements AutoCloseable {
     /**
      * Ends the attempt as if it had found a conflict.
      *
-     * <p>This method is called when a transaction that may see only committed data is about to read uncommitted writes.
-     * Such writes exist because several transactions can run one after another in one attempt, and are committed
-     * together only at the end.
+     * <p>Aborting the attempt keeps a transaction from reading uncommitted writes. Several transactions can run one
+     * after another in one attempt, and are committed together only at the end. A later transaction could therefore see
+     * an earlier transaction's writes before they are committed. If the later transaction may see only committed data,
+     * it calls this method instead of reading such a write.
      */
     void abortSharing() {
         conflicted = true;
@@ -270,9 +274,9 @@ final class Attempt implements AutoCloseable {
     /**
      * Takes a shared lock on a key interval.
      *
-     * <p>If transaction attempts took only a shared lock, many attempts could read the key interval at once, but only
-     * one could commit its writes. This method therefore first locks a special key that stands for the interval's whole
-     * partition. That lock makes the attempts run one after another.
+     * <p>Before it takes the shared lock, this method locks a special key that stands for the interval's whole
+     * partition. The lock on that key makes competing transactions run one after another. With only shared locks, many
+     * transactions could read the interval at once, but only one of them could then commit its writes.
      */
     private boolean lockRange(KeyInterval keys) {
         List<Bytes> partition = List.of(UnsafeBytes.wrap(RangeReads.slotKey(keys)));
@@ -320,8 +324,10 @@ final class Attempt implements AutoCloseable {
     }
 
     /**
-     * Guesses from the local replica whether no watch covers the key, in which case overwritten puts can be left out of
-     * the commit. A wrong guess makes the commit fail once, and the next attempt sends all writes.
+     * Returns true if this node's replica suggests that nobody is watching {@code key}. If an unwatched key is put
+     * several times in a row, the commit needs to send only the last put, because nobody would see the earlier values.
+     * The shard verifies the guess, and rejects the commit if the key does have a watch. The transaction's next attempt
+     * then sends all writes.
      */
     private boolean isProbablyUnwatched(Bytes key) {
         ShardStateMachine replica =

@@ -40,10 +40,11 @@ final class CallBatch {
     private static final long MAX_RUNNING_NANOS = 20_000_000L;
 
     /**
-     * The time limit for the code of a transaction that is to be committed together with other calls. A transaction
-     * without declared keys runs alone at first, but may join the queue of its keys after conflicts. The other calls in
-     * that queue wait while the transaction's code runs. The transaction therefore joins only if its code ran for less
-     * than this time and used at most {@link #MAX_LEARNED_KEYS} keys.
+     * The longest time that a transaction's code may take if the transaction is to be batched automatically. A
+     * transaction that does not name its keys in advance normally runs alone. After conflicts, it can be batched with
+     * other calls that use the same keys, but those calls must then wait while its code runs. A transaction is
+     * therefore batched automatically only if its last run took less than this time and used at most
+     * {@link #MAX_LEARNED_KEYS} keys.
      */
     private static final long MAX_SHARED_BODY_NANOS = 5_000_000L;
 
@@ -189,9 +190,9 @@ final class CallBatch {
      * <ul>
      *   <li>The batch has already fetched the call's keys.
      *   <li>The batch's deadline is not much earlier than the call's deadline.
-     *   <li>The call cannot return outdated values. This condition holds if the call arrived no later than the batch's
-     *       initial calls, because the batch then fetched the values after the call's arrival. For a later call, the
-     *       condition holds only if the batch is certain to end with a commit, which validates all reads.
+     *   <li>The call must not return outdated values. A call that was already waiting when the batch started is safe,
+     *       because the batch fetched its values after the call arrived. A later call is safe only if the batch is
+     *       certain to end with a commit. The commit checks that the fetched values are still current.
      * </ul>
      */
     private boolean isPreparedFor(QueuedCall<?> call) {
@@ -267,9 +268,10 @@ final class CallBatch {
     }
 
     private void retryWithout(Fence lost) {
-        // Several calls in this batch may depend on the lock that was lost. Fail only the first of them, and run all
-        // other calls again. Those calls may have seen the failed call's writes, which are now discarded. Without those
-        // writes, the calls may act differently and not need the lock.
+        // The commit was rejected because a call had made its writes conditional on a lock that is no longer held. If
+        // calls A and B both required that lock, fail only A, the earlier call, and run the rest of the batch again. B
+        // may have required the lock only because of something that A wrote. A's writes are now discarded, so B may
+        // succeed on its next run.
         calls.stream()
                 .filter(call -> call.fences().contains(lost))
                 .findFirst()
@@ -312,8 +314,9 @@ final class CallBatch {
                 && next.mustLock()
                 && calls.size() == 1
                 && bodyNanos < MAX_SHARED_BODY_NANOS
-                // Share a queue only if the transaction writes every key that it reads. Transactions that merely read
-                // the same key need not wait for each other.
+                // Batch this transaction with others only if it writes every key that it reads. Batching puts all
+                // transactions with a common key into one queue. If they only read that key, they would wait for each
+                // other although they do not conflict.
                 && keys.containsAll(next.readKeys())
                 && keys.size() <= MAX_LEARNED_KEYS
                 && !attempt.draft.reads.hasUsedRanges();

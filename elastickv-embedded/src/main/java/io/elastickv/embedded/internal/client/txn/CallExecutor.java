@@ -134,8 +134,9 @@ public final class CallExecutor {
     }
 
     /**
-     * Removes stored function results that the calling node no longer needs. These are the results in the record of
-     * {@code id} whose sequence numbers are below {@link CallId#endedBelow}.
+     * Deletes stored function results that the calling node no longer needs for retries. The calling node numbers its
+     * calls, and has finished those with a number below {@link CallId#endedBelow}. This method removes the results of
+     * those calls from the {@link ResultRecord} that belongs to {@code id}.
      *
      * @return a future that completes on any thread, with whether there were such results
      */
@@ -218,9 +219,10 @@ public final class CallExecutor {
     }
 
     /**
-     * Moves a transaction that has had conflicts into the queue of the keys that the transaction used. So far the
-     * transaction ran alone, because it declared no keys. In the queue, the transaction can be committed together with
-     * its competitors.
+     * Lets a transaction that has had conflicts be committed together with the other calls that use the same keys.
+     * Calls with a common key wait in one queue and run in turn, so they do not conflict with each other. This
+     * transaction could not join a queue at first, because it did not name its keys in advance. Its failed attempts
+     * have now revealed the keys, so this method adds it to their queue.
      */
     void share(QueuedCall<?> call, List<Bytes> keys) {
         Runnable start;

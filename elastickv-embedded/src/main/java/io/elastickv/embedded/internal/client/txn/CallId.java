@@ -8,9 +8,11 @@ import java.time.Duration;
 /**
  * Identifies a function call that its node may send more than once.
  *
- * <p>The calling node assigns each call to a numbered <em>channel</em> in the slot of the call's first key. Each
- * channel has one {@link ResultRecord}, which stores the results of the channel's calls. Later calls reuse the
- * channels, so the number of records does not grow with the number of calls.
+ * <p>The calling node assigns each function call to a numbered group, called a <em>channel</em>. The results of a
+ * channel's calls are stored in one {@link ResultRecord}, in case a call is retried. Later calls reuse the channels, so
+ * the number of records does not grow with the number of calls.
+ *
+ * <p>Each slot has its own channels, which are groups of calls. A call uses a channel in the slot of its first key.
  *
  * @param caller a random number that identifies the calling node until it restarts
  * @param sequence a number that grows with each call of the caller

@@ -40,8 +40,9 @@ final class CallQueue {
     private int batchesWithoutGathering;
 
     /**
-     * A batch may wait for more calls before it starts. If too few calls arrive during the next wait, this many later
-     * batches start without waiting. The number roughly doubles with each unsuccessful wait in a row.
+     * How many batches will skip waiting for more calls if the next such wait fails. A queue may wait briefly before it
+     * starts a batch, so that more calls can join. The wait fails if too few calls arrive. This number roughly doubles
+     * with each failure in a row (0, 1, 3, 7 and so on).
      */
     private int nextPause;
 
@@ -98,8 +99,10 @@ final class CallQueue {
     }
 
     /**
-     * Counts a new call toward the queue's wait for more calls. After a batch has answered n calls, the queue may wait
-     * briefly for n new calls. This method returns that wait if the new call is the nth, and returns null otherwise.
+     * Records the arrival of a call, and checks whether the queue can stop waiting for more calls. After a batch has
+     * answered, say, 10 calls, the queue may delay the next batch briefly until 10 new calls have arrived. A
+     * {@link Gathering} object represents that delay. This method returns the object when the tenth call arrives, so
+     * that the caller can end the delay, and returns null for all other calls.
      */
     @Nullable
     Gathering callArrived() {

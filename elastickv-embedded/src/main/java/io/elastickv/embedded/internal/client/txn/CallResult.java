@@ -15,8 +15,9 @@ public record CallResult(Status status, Bytes value, boolean recorded) {
     public static final int MAX_STORED_BYTES = 16 << 10;
 
     /**
-     * The maximum total size of the results that are stored for one channel, which is a group of calls that share a
-     * record (see {@link CallId}).
+     * The maximum total size of the function results in one storage entry. Results are stored so that a retried call
+     * can return its original result. A group of calls, called a channel (see {@link CallId}), stores all its results
+     * in the same entry.
      */
     public static final int MAX_STORED_BYTES_PER_CHANNEL = 64 << 10;
 

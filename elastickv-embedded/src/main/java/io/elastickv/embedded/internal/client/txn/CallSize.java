@@ -29,8 +29,10 @@ final class CallSize {
     private int slot = NO_SLOT;
 
     /**
-     * @param declaredKeys the keys that the caller has declared, if any. If the caller has declared keys, and all
-     *     declared and used keys are in one slot, the larger limits of a batch apply.
+     * @param declaredKeys the keys that the caller named before running the transaction, or an empty list. A
+     *     transaction is normally limited to {@link Transaction#MAX_KEYS} keys and {@link Transaction#MAX_BYTES} bytes.
+     *     If this list is not empty, and its keys and all keys that the transaction uses are in one slot, only the
+     *     higher limit {@link Limits#MAX_BATCH_BYTES} applies.
      */
     CallSize(List<Bytes> declaredKeys) {
         this.declaredKeys = declaredKeys;

@@ -41,8 +41,9 @@ record ConflictHistory(
         Set<Bytes> read = new LinkedHashSet<>(draft.readKeys);
         Set<Bytes> written = new LinkedHashSet<>(draft.writtenKeys());
         if (!complete) {
-            // The transaction's code did not run to its end, so some of its writes may be unknown. Assume that the code
-            // would have written each key that it read, unless the previous attempt read that key without writing it.
+            // The transaction's code was cut short, so guess which keys it would have gone on to write. Normally,
+            // assume that every key that it read would also have been written. Make an exception for a key that the
+            // previous attempt has shown to be read-only.
             read.stream().filter(key -> !isOnlyRead(key)).forEach(written::add);
             if (readKeys.size() + writtenKeys.size() <= 2 * Transaction.MAX_KEYS) {
                 read.addAll(readKeys);

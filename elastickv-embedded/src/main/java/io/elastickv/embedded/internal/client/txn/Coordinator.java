@@ -39,8 +39,9 @@ public final class Coordinator {
     }
 
     /**
-     * Returns the transaction ID that owns the locks that this attempt takes before its commit. The commit must use a
-     * different ID. Both IDs belong to the same attempt, so the locks do not block the commit.
+     * Returns the ID under which this transaction attempt locks keys. The commit later needs an ID of its own, which
+     * includes a deadline and the slot that records the outcome. Shards can tell that the two IDs belong to the same
+     * attempt, so the attempt's locks do not block its own commit.
      */
     TransactionId lockOwner() {
         return new TransactionId(beganMillis, firstPart, 0, 0);
@@ -63,8 +64,9 @@ public final class Coordinator {
     }
 
     /**
-     * Creates a two-phase commit whose only purpose is to lock keys. Only the prepare phase runs, and the prepared
-     * parts (intents) act as the locks. This way of locking uses the commands of cluster version 2.
+     * Creates a two-phase commit that is used only to lock keys. A shard locks the keys of a transaction when it
+     * prepares the transaction, so the caller runs the prepare phase and never commits. This way of locking needs no
+     * command that is newer than cluster version 2.
      */
     TwoPhaseCommit newLockingPart(SlotBatches batches) {
         hasLocks = true;

@@ -84,8 +84,9 @@ final class Draft {
     private final Map<Bytes, Write> systemWrites = new LinkedHashMap<>();
 
     /**
-     * The view that range reads use, or null until a call has read a range. The view is updated with every write,
-     * including the writes of the running call.
+     * Combines the stored entries with the uncommitted writes, so that a transaction that reads a key range sees both.
+     * Null until the first range is read. From then on, every write is added immediately, even if the transaction code
+     * that made the write has not returned yet.
      */
     @Nullable
     RangeOverlay overlay;
@@ -121,9 +122,9 @@ final class Draft {
     }
 
     /**
-     * Returns whether this draft (the uncommitted state of a transaction) writes a key that may have expired by the
-     * time the commit is applied. Until the commit, it is unknown whether that key exists. Another call that ran on
-     * this draft could not read the key reliably, so further calls must wait for the next draft.
+     * Returns whether one of the uncommitted writes sets an expiry time so near that the key may be gone when the
+     * commit is applied. If so, no further transaction may be added to the same commit. An added transaction would see
+     * the uncommitted writes, but could not know whether that key will still exist.
      */
     boolean hasImminentExpiry() {
         return hasImminentExpiry;
@@ -142,9 +143,9 @@ final class Draft {
      * Returns the batches that commit the writes collected in this draft. The batches apply only under two conditions.
      * The data that was read must be unchanged. Every lock that a call has required (a fence) must still be held.
      *
-     * @param isProbablyUnwatched selects the keys that probably have no watch. If two consecutive writes to such a key
-     *     are both puts, the first put is left out. A watch would miss that put, so the commit then also checks that
-     *     the key has no watch.
+     * @param isProbablyUnwatched returns true for a key that probably nobody is watching. If such a key is put twice in
+     *     a row, only the second put is sent, because only a watch could see the first value. In case the guess is
+     *     wrong, the commit gets an extra condition that makes it fail if the key has a watch.
      */
     SlotBatches toBatches(Predicate<Bytes> isProbablyUnwatched) {
         SlotBatches batches = new SlotBatches();
@@ -161,8 +162,9 @@ final class Draft {
     /**
      * Returns the steps without redundant puts. A put is redundant if the next step for the same key is another put.
      *
-     * <p>Omitting an overwritten put is safe even if the next put asks to keep the key's expiry. In that case, the next
-     * put already contains a copy of the omitted put's expiry.
+     * <p>Dropping the first of two puts to a key does not lose the key's expiry. Suppose that put A sets an expiry, and
+     * that the following put B asks to keep the key's current expiry. A's expiry was copied into B when B was recorded,
+     * so B has the same effect without A.
      */
     private Collection<Command.Step> withoutOverwrittenPuts(Predicate<Bytes> mayOmit) {
         if (steps.size() == latestWrites.size()) {

@@ -18,9 +18,9 @@ final class Gathering {
     final CallQueue queue;
 
     /**
-     * The keys that the calls of the previous batch declared. The same callers are expected to declare these keys
-     * again. A new call joins the queue to which its keys are assigned, so these keys stay assigned to {@link #queue}
-     * until the wait ends.
+     * The keys that must stay mapped to {@link #queue} while that queue waits for more calls. A new call finds its
+     * queue by looking up the keys that it declares. The callers that the queue has just answered will probably call
+     * again with the same keys. Keeping their keys mapped ensures that those new calls reach this queue.
      */
     final Collection<Bytes> keys;
 

@@ -30,9 +30,12 @@ import org.jspecify.annotations.Nullable;
  * The locks that one attempt of a transaction takes before it reads. The locks only keep writers away. Reads and the
  * commit still validate the keys, so a lost lock costs at most a retry.
  *
- * <p>The locks are kept in the memory of the shards' leaders and expire after less than two seconds (ADR 0042). While
- * cluster version 2 is active, the keys are instead locked by preparing a two-phase commit that is never committed.
- * Calls of {@link #lock} must not overlap.
+ * <p>The way of locking depends on the cluster version. From version 3 on, the shards' leaders keep the locks in
+ * memory, and the locks expire after less than two seconds (ADR 0042). Version 2 has no such locks, but the prepare
+ * phase of a two-phase commit also locks keys. In version 2, this class therefore runs a prepare phase, and later
+ * aborts it to unlock the keys.
+ *
+ * <p>A call of {@link #lock} must not start until the previous call has completed.
  */
 final class KeyLocks implements AutoCloseable {
 

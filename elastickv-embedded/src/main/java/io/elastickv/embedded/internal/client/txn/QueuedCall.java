@@ -52,9 +52,10 @@ final class QueuedCall<T extends @Nullable Object> {
     private final List<Bytes> keysOfCaller;
 
     /**
-     * The kind of this call. If a transaction declared no keys, it first runs without being batched with other calls.
-     * After conflicts, it may join the queue of calls for the keys that it used. This field and {@link #keys} then
-     * change.
+     * Determines whether this call runs alone or is batched with other calls. The value can change, because batching
+     * requires knowing which keys a call uses. A transaction that does not name its keys in advance starts as
+     * {@code ALONE}. If it has conflicts, it may become {@code SHARED}, and {@link #keys} is then set to the keys that
+     * its failed attempts used.
      */
     volatile Kind kind;
 
@@ -108,9 +109,10 @@ final class QueuedCall<T extends @Nullable Object> {
      * Returns whether the call is queued under keys that were learned from an earlier attempt, because the caller
      * declared no keys.
      *
-     * <p>Such a call must never see uncommitted writes. A batch commits all its calls together, so the writes of the
-     * batch's earlier calls are still uncommitted when this call runs. This call can therefore join a batch only if the
-     * batch has not written any of this call's keys.
+     * <p>A transaction that did not name its keys in advance must never see another transaction's uncommitted writes.
+     * Batching could expose such writes, because the transactions of a batch run one after another and are committed
+     * together only at the end. The transaction may therefore join a batch only if no earlier transaction in that batch
+     * has written any of its keys.
      */
     boolean hasLearnedKeys() {
         return kind.isShared() && keysOfCaller.isEmpty();

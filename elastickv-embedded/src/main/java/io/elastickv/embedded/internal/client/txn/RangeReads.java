@@ -35,8 +35,9 @@ final class RangeReads implements RecordedRead {
     final int slot;
 
     /**
-     * Any key of the slot. Each condition of a commit names a key, and for a condition on a range that key only
-     * identifies the slot.
+     * An arbitrary key that hashes to this slot. A commit checks that the ranges that were read are unchanged, and the
+     * commit's format requires a key for every check. A range has no single key, so this key is sent instead, only to
+     * tell the shard which slot is meant.
      */
     private final byte[] slotKey;
 
@@ -51,8 +52,9 @@ final class RangeReads implements RecordedRead {
     /**
      * The part of the latest fetched page that the caller is waiting for, or null once the caller has used it.
      *
-     * <p>After a concurrent change, {@link #discardUnused} drops the data that was fetched but not used. The part that
-     * the caller is waiting for is kept. Otherwise a read could fetch and drop the same page forever.
+     * <p>Entries that a range read is waiting for must not be discarded. After a concurrent write,
+     * {@link #discardUnused} drops the entries that were fetched but not yet used, except for those that this field
+     * covers. Without the exception, a read could fetch and drop the same page forever.
      */
     private @Nullable KeyInterval awaited;
 
@@ -92,8 +94,10 @@ final class RangeReads implements RecordedRead {
     }
 
     /**
-     * Returns the stored entries of a fetched interval, in reading order. The caller uses the iterator to remove the
-     * entries that the transaction has overwritten. Later reads then do not have to skip those entries again.
+     * Returns an iterator, in reading order, over the entries that have been fetched from the shard for the interval
+     * {@code keys}. Some entries may be obsolete, because the transaction itself has since written their keys. The
+     * caller skips such an entry and calls {@link Iterator#remove}, so that later reads do not encounter the entry
+     * again.
      */
     Iterator<Map.Entry<byte[], StoredValue>> visibleEntries(KeyInterval keys, boolean reverse) {
         return KeyIntervals.slice(visible, keys, reverse).entrySet().iterator();

@@ -65,8 +65,10 @@ final class ReadSet {
     private final NavigableMap<Integer, ShardReads> shardsByFirstSlot = new TreeMap<>();
 
     /**
-     * This flag is set while some shards have yet to confirm that the earlier reads are still valid, after the
-     * snapshot's time has moved forward. The flag can stay set after a failed read.
+     * True while the values that the transaction has read are not known to be consistent with each other. If the
+     * transaction reads key A and then finds that key B was written more recently, A's shard must confirm that A is
+     * still unchanged. The flag is cleared when all shards have confirmed their keys. If a read fails before then, the
+     * flag stays set.
      */
     private boolean confirming;
 
@@ -171,8 +173,8 @@ final class ReadSet {
     }
 
     /**
-     * Reads the next page of an interval, so that the snapshot covers a longer initial part of the interval. The result
-     * is false if the reads are no longer a consistent snapshot.
+     * Fetches the next page of entries from a key interval, continuing where the previous page ended. The future
+     * completes with false if a concurrent write has made the transaction's reads inconsistent with each other.
      *
      * @param needed the number of entries that the caller still needs
      */
@@ -192,9 +194,10 @@ final class ReadSet {
      * Performs the transaction's first read, but fetches only the metadata of the keys and not their values. This
      * method is needed only if the cluster version is below 3 and the values are too large for one response.
      *
-     * <p>To detect concurrent writes, this method reads the keys' metadata twice. If the two reads differ, the returned
-     * future completes with false. The comparison misses a key that changes and then changes back, so the transaction
-     * must still validate the keys when it commits.
+     * <p>The returned future completes with false if a concurrent write has changed one of the keys, which means that
+     * the transaction has a conflict. To detect such a write, this method fetches the metadata of all keys twice and
+     * compares the results. The comparison misses a key that changes and then changes back, so the transaction must
+     * still validate the keys when it commits.
      */
     CompletableFuture<Boolean> readMetadata(Store store, List<Bytes> wanted) {
         long deadlineNanos = store.deadlineNanos();
@@ -445,8 +448,9 @@ final class ReadSet {
         }
 
         /**
-         * Adds the newly read data from an answer. Returns {@code UNCHANGED} if all of that data was already the same
-         * at the time of the snapshot.
+         * Adds the keys and range entries from a shard's answer to the transaction's reads. Returns {@code UNCHANGED}
+         * if the answer is known to contain nothing that was written after the transaction's snapshot, so that the new
+         * data is consistent with the earlier reads.
          */
         private Verdict addNewReads(ShardReads.Request request, Found found) {
             ShardReads shard = request.shard();

@@ -87,9 +87,10 @@ public final class Resolver {
     }
 
     /**
-     * Sends a probe, which is an empty transaction heartbeat, through the shard's log. Once the probe has been applied,
-     * all earlier heartbeats have been applied too. Cluster version 2 has no transaction heartbeats, so in that version
-     * nothing is sent and the probe completes at once.
+     * Makes sure that transactions do not look abandoned merely because their coordinators' heartbeats are delayed in
+     * the shard's log. This method appends an empty heartbeat, called a probe, to the log. Once the probe has been
+     * applied, all earlier heartbeats have been applied too. Coordinators send heartbeats only from cluster version 3
+     * on, so in version 2 nothing is appended and the probe completes at once.
      */
     private void probe(List<PreparedTransactions.Prepared> suspects, long startNanos) {
         CompletableFuture<?> applied = store.isActive(ClusterVersion.THIRD)

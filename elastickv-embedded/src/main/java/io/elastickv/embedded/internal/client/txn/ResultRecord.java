@@ -86,9 +86,10 @@ final class ResultRecord {
             return known;
         }
         CallResult result = run(transaction, body);
-        // A call without writes can safely run again, so its result is normally not stored. A retry is the exception.
-        // The original call may merely be delayed, and might write when it finally runs. A retry therefore always
-        // stores its result. If the original call arrives later, it finds that result and does not run.
+        // If the function wrote nothing, running it again is harmless, so its result is normally not stored. A retry
+        // must store its result anyway, because the original request may only be delayed. That request could arrive
+        // later, run the function on changed data, and write after the caller was told that nothing was written. If the
+        // request finds a stored result, it does not run the function.
         if (!transaction.hasWrites() && !id.repeated()) {
             return new CallResult(result.status(), result.value(), false);
         }

@@ -105,8 +105,9 @@ final class RunningCommits {
     }
 
     /**
-     * Sends the heartbeats that are due. A heartbeat also lists commit records that the shard can delete. If the
-     * heartbeat is lost, the {@link Resolver} deletes those records later.
+     * Sends heartbeats that tell the shards which of this node's two-phase commits are still running and which have
+     * finished. When a heartbeat reports a commit as finished, the shard deletes its record of that commit. If the
+     * heartbeat is lost, the shard leader's periodic cleanup ({@link Resolver}) deletes the record later.
      */
     CompletableFuture<?> sendHeartbeats(Store store) {
         List<TransactionCommand> heartbeats = new ArrayList<>();

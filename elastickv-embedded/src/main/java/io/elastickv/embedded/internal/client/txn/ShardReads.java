@@ -139,8 +139,9 @@ final class ShardReads {
     }
 
     /**
-     * Records that the transaction's snapshot now has a later time. The transaction has just queried its shards in
-     * parallel, and the new time is a moment during those queries.
+     * Records that the transaction's snapshot has moved to a later time. The snapshot is the point in time that all
+     * reads of the transaction must reflect. The new time is a moment during the queries that the transaction has just
+     * sent to its shards in parallel.
      *
      * @param answeredBefore true if it is certain that this shard produced its latest answer at or before the new time
      *     of the snapshot
@@ -154,9 +155,10 @@ final class ShardReads {
     /**
      * Returns the next query for a cluster in which the third version is active.
      *
-     * @param confirming whether the query must check all earlier reads that may be outdated. Pass true if the
-     *     transaction's snapshot has moved to a later time. If false, the query still checks those reads if there are
-     *     only a few, because the query's own answer may move the snapshot and make the check necessary.
+     * @param confirming whether the query must recheck all earlier reads that may be outdated. Pass true if the
+     *     transaction's snapshot has moved to a later time. With false, the query rechecks those reads only if there
+     *     are few of them. That check is a precaution: the query's own answer may move the snapshot, and a second query
+     *     would then be needed.
      */
     Request request(List<byte[]> keys, int maxValueBytes, RangeQuery.@Nullable Page page, boolean confirming) {
         boolean doubtAll = reads.size() <= FEW_READS || version == NO_VERSION;
@@ -164,8 +166,9 @@ final class ShardReads {
     }
 
     /**
-     * Returns the next query for a cluster at version 2. In that version, a query either reads new keys or checks the
-     * earlier reads, but not both. Pass an empty list of keys to check all earlier reads.
+     * Builds a transaction's read query for this shard while cluster version 2 is active. In that version, one query
+     * cannot both fetch new keys and verify that the keys read earlier are unchanged. If {@code keys} is not empty, the
+     * query only fetches those keys. If {@code keys} is empty, the query verifies all earlier reads.
      */
     Request requestWithoutJournal(List<byte[]> keys, int maxValueBytes) {
         return request(keys, maxValueBytes, null, true, keys.isEmpty());

@@ -20,9 +20,10 @@ import java.util.Map;
  *
  * <p>A key may have several steps, which run in order.
  *
- * <p>Only the primary slot may have increments and conditional puts or deletes. The writes in all other slots must be
- * plain puts and deletes. A backup can catch a transaction that has committed but has not yet applied its writes in
- * those slots. The restore must then apply the writes itself, without knowing the versions of the keys.
+ * <p>Increments and conditional writes are allowed only in the slot that records the commit (the primary slot). All
+ * other slots are limited to plain puts and deletes, so that backups can be restored. A backup may be taken after a
+ * transaction has committed, but before the other slots have applied its writes. The restore must then apply those
+ * writes itself, and could not evaluate a condition because it does not know the versions of the keys.
  */
 public final class SlotBatches {
     private final Map<Integer, Command.AtomicBatch> bySlot = new LinkedHashMap<>();

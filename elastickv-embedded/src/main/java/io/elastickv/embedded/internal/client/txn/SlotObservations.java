@@ -32,9 +32,9 @@ final class SlotObservations {
     /**
      * Converts an answer of cluster version 2, and drops the values that the caller does not want to keep in memory.
      *
-     * <p>In cluster version 2, a shard's answer to a read does not say when a key expired or got a new expiry time.
-     * This method therefore cannot tell since when a key has been unchanged, and sets {@code unchangedSince} to
-     * {@link Long#MAX_VALUE}.
+     * <p>This method sets every key's {@code unchangedSince} to {@link Long#MAX_VALUE}, which means that the key may
+     * have changed just now. The true value is unknown. In cluster version 2, a shard does not report when a key
+     * expired or was given a new expiry time, and both events count as changes.
      */
     private static Found asValues(Observed answer, int maxValueBytes) {
         List<KeyState> values = new ArrayList<>();

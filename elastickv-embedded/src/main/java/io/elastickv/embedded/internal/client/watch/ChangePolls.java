@@ -77,8 +77,9 @@ public final class ChangePolls {
     private final Map<Delivery<?>, Subscription> subscriptions = new ConcurrentHashMap<>();
 
     /**
-     * True if a new subscriber has timed out while waiting for the cluster. The flag is cleared as soon as the shards
-     * tell any watch their current position in the change history.
+     * True if a subscriber has timed out while starting a watch, because the cluster was unavailable. While the flag is
+     * set, later subscribers avoid waiting for the same outage. The flag is cleared as soon as any watch obtains its
+     * starting position from the shards, which shows that the cluster is available again.
      */
     private volatile boolean waitTimedOut;
 

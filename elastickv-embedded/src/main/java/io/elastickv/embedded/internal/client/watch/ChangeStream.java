@@ -32,14 +32,16 @@ final class ChangeStream<K, V> {
      * The interval at which a watch replaces all its long polls (requests that wait for changes) with one new poll per
      * shard.
      *
-     * <p>When a shard splits, the shard's poll becomes two polls. When shards merge, their polls stay separate. Without
-     * the periodic restart, the number of polls would only grow.
+     * <p>A watch restarts its long polls periodically, because their number would otherwise only grow. The watch begins
+     * with one poll per shard, and gains a poll whenever a shard splits. When two shards merge, however, the watch
+     * keeps both polls, although one would be enough.
      */
     private static final long REGROUP_NANOS = 600_000_000_000L;
 
     /**
-     * Limits how often a watch's long polls may be split in two because slots have moved. After this many splits, the
-     * watch replaces all its polls with one poll per shard, without waiting for {@link #REGROUP_NANOS} to pass.
+     * Limits how many extra long polls a watch may accumulate because slots have moved between shards. When the limit
+     * is reached, the watch replaces all its polls with one poll per shard. The watch does so at once, without waiting
+     * for {@link #REGROUP_NANOS} to pass.
      *
      * <p>A long poll waits for changes in a range of slots. When some of those slots move to another shard, the poll is
      * divided in two. A shard merge moves slots in many steps, and therefore causes many divisions.
@@ -210,9 +212,9 @@ final class ChangeStream<K, V> {
     /**
      * Returns the cursor to attach to an event, from which a subscriber can resume the watch.
      *
-     * <p>During a reset, the result is an empty cursor, and resuming from an empty cursor starts another reset. The
-     * reason is that the subscriber's data is incomplete during a reset. The subscriber discards its data at the RESET
-     * event, and has all current entries again only at the SYNCED event.
+     * <p>A subscriber cannot resume a watch in the middle of reloading its data. A reload begins with a RESET event, at
+     * which the subscriber discards its data, and the data is complete again only at the SYNCED event. In between, this
+     * method therefore returns an empty cursor. Resuming from an empty cursor starts the reload from the beginning.
      */
     private Cursor eventCursor() {
         return state == null ? cursor : new Cursor("", cursor.watch(), List.of());
@@ -246,14 +248,14 @@ final class ChangeStream<K, V> {
         } else if (progress.isStepDue(source.slot())) {
             pollEachShard(progress.endStep(source.slot()), source.slot() - 1);
             retry(this::now, later -> {
-                // The current entries of some slots have not been sent to the subscriber yet. For those slots, skip all
-                // changes up to the current position (the variable "later"). The subscriber misses nothing: the entries
-                // are read afterwards, so they already reflect the skipped changes.
+                // The subscriber is reloading all data, slot by slot. It does not need past change events for the slots
+                // that are still to be read, because the values that will be read already include those changes. So
+                // move the cursor of those slots forward to the present, which is the position "later".
                 //
-                // The next few slots are an exception, and their changes must not be skipped. A node that runs the
-                // previous release lists the keys of several slots at once, and later reads the entries from that list.
-                // Such a node may have listed the next few slots already. A key that was created since then is missing
-                // from the list, so only its change can tell the subscriber about the key.
+                // Do not skip the change events of the next few slots to be read, because the subscriber could then
+                // miss a new key. A node of the previous release lists the keys of several slots in advance, and later
+                // returns only the keys on that list. If a key was created after the list was made, the subscriber can
+                // learn of the key only from its change event.
                 int first = EntryPage.nextRelistableSlot(source.slot());
                 later.within(first, KeySlot.COUNT).forEach(range -> cursor = cursor.with(range));
                 sendState(

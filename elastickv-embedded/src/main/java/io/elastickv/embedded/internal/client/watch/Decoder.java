@@ -12,9 +12,9 @@ public interface Decoder<K, V> {
      * The decoder for caches, which only evict the keys that changed and need no values. Like {@link #RAW}, this
      * decoder returns keys and values unchanged.
      *
-     * <p>The difference from {@code RAW} shows after a reset, the event that tells a subscriber to discard its copy of
-     * the data. With {@code RAW}, the subscriber then receives all current entries. With this decoder, the subscriber
-     * receives no entries.
+     * <p>A subscriber that uses {@code INVALIDATIONS} is not sent the current entries after a RESET event, which tells
+     * it to discard its copy of the data. A subscriber that uses {@code RAW} is sent all current entries, so that it
+     * can rebuild its copy.
      */
     Decoder<Bytes, Bytes> INVALIDATIONS = raw(false);
 

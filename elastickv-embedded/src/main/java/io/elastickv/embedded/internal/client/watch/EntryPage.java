@@ -48,9 +48,9 @@ public record EntryPage(
         CompletableFuture<EntryPage> read(Store store);
 
         /**
-         * Returns a source that discards the keys already listed for {@code firstSlot} and all higher slots, and lists
-         * those slots anew. A source may list keys before it reads their values, and then misses keys that are created
-         * after the listing. The returned source finds those keys too.
+         * Returns a source that continues this scan with a fresh list of keys for {@code firstSlot} and all higher
+         * slots. A scan may list keys well before it reads their values. Keys that are created in between are missing
+         * from the old list, but the fresh list includes them.
          *
          * @param firstSlot a result of {@link EntryPage#nextRelistableSlot} for this source's slot
          * @param random chooses the ID of the new scan
@@ -122,12 +122,13 @@ public record EntryPage(
     }
 
     /**
-     * Returns the first slot after {@code slot} that the scan has certainly not looked at yet. A scan can look ahead,
-     * by listing the keys of a whole group of slots at once. The result is the first slot of the next group.
+     * Returns the lowest slot whose keys a scan cannot have listed yet, given that the scan has reached {@code slot}. A
+     * scan may list keys ahead of its position, but only up to the end of the current block of 256 slots. For example,
+     * a scan at slot 300 may have listed the keys up to slot 511, so the result is 512.
      *
-     * <p>Keys are listed in advance only if a node of the previous release answers the scan, which can happen during a
-     * rolling upgrade. Such a node lists the keys of {@link #SLOTS_LISTED_TOGETHER} slots at once, and serves the
-     * scan's following pages from that list.
+     * <p>A scan lists keys ahead of the page that it returns only during a rolling upgrade, when a node of the previous
+     * release answers the scan. Such a node collects the keys of 256 slots ({@link #SLOTS_LISTED_TOGETHER}) in one
+     * list, and serves the following pages from that list.
      */
     static int nextRelistableSlot(int slot) {
         return (slot / SLOTS_LISTED_TOGETHER + 1) * SLOTS_LISTED_TOGETHER;

@@ -157,9 +157,11 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
     /**
      * Returns a watch that does not wait for an unavailable cluster when a subscriber starts.
      *
-     * <p>If this node knows a leader for every shard of the watched keys, no waiting is needed, and this watch is
-     * returned unchanged. Otherwise the result is {@link #withState()}: a watch that first delivers a RESET event, and
-     * delivers the current values of the watched keys once the cluster is available.
+     * <p>Subscribing to a watch normally blocks until the shards of the watched keys respond. If this node knows a
+     * leader for each of those shards, they should respond promptly, so this method returns this watch unchanged. If a
+     * leader is missing, the method returns {@link #withState()}, which can be subscribed to without contacting the
+     * shards. The subscriber then receives a RESET event first, and the current values of the watched keys once the
+     * cluster is available.
      */
     public Watch<K, V> withoutWaitingForCluster() {
         return polls.isServing(keys) ? this : withState();

@@ -28,9 +28,9 @@ final class PollPace {
     private static final long MAX_PAUSE_NANOS = 25_000_000L;
 
     /**
-     * A response of at least this size suggests that the shard has further changes, so the watch polls again without a
-     * pause. The value is half of the size at which a shard truncates a response. Each change counts with its encoded
-     * size plus a fixed overhead, as in the shard's history.
+     * The response size from which a watch assumes that the shard has more changes waiting, and polls again without a
+     * pause. A shard normally cuts off a response at twice this size. Each change counts with its encoded size plus a
+     * fixed overhead, as it does in the shard's history of changes.
      */
     private static final long CATCH_UP_BYTES = 128 << 10;
 

@@ -15,18 +15,19 @@ import java.util.Set;
  * <p>The subscriber receives the current entries in steps, each of which covers a range of slots. The subscriber must
  * also receive the changes that happen during these steps.
  *
- * <p>A shard retains changes only for a limited time. If the subscriber received all current entries before any
- * changes, a shard might drop the changes in the meantime. As soon as the entries of one slot range have been sent, the
- * subscriber therefore starts to receive that range's changes. A shard then needs to retain a change only about as long
- * as it takes to send two ranges.
+ * <p>A watch starts to deliver the changes of a slot range as soon as it has sent that range's current entries. If the
+ * watch first sent the entries of all ranges, the changes might be gone by then, because a shard retains them only for
+ * a limited time. With the early start, a shard has to retain a change only for about the time that it takes to send
+ * two ranges.
  */
 final class StateProgress {
     /**
      * The minimum number of slots in one step. A watch sends the current entries to its subscriber in steps, each of
      * which covers a range of slots.
      *
-     * <p>After the entries of a slot range have been sent, the watch keeps one long poll open for the changes in that
-     * range. With 16,384 slots and at least 256 slots per range, there are at most 64 such polls.
+     * <p>A minimum size for the slot ranges limits the number of open requests. For each range that it has finished
+     * sending, a watch keeps one request (a long poll) open to receive later changes. With 16,384 slots and at least
+     * 256 slots per range, there are at most 64 such requests.
      */
     private static final int STEP_SLOTS = 256;
 
@@ -34,15 +35,17 @@ final class StateProgress {
      * The minimum number of bytes in one step. A watch sends the current entries to its subscriber in steps, each of
      * which covers a range of slots.
      *
-     * <p>Writes continue while the watch sends a step. The shard must keep the resulting changes in its limited history
-     * until the subscriber has received the step and can fetch them. The larger the step, the more changes accumulate.
-     * A step should therefore have fewer bytes than the history can hold.
+     * <p>This value should be smaller than the history in which a shard keeps its recent changes. A watch first sends
+     * the current entries of a slot range, and only then fetches the changes that were made to the range in the
+     * meantime. The more bytes the range has, the longer the sending takes and the more changes pile up. If the history
+     * overflows, the shard drops changes that the watch still needs.
      */
     private static final long STEP_BYTES = 256 << 10;
 
     /**
-     * The overhead per entry. An entry counts toward {@link #STEP_BYTES} with the length of its value plus this
-     * overhead. A shard adds the same overhead to each change when it measures its history of changes.
+     * The number of bytes that is added to the length of each entry's value when a watch measures how much data it has
+     * sent (see {@link #STEP_BYTES}). A shard adds the same number to each change when it measures the recent changes
+     * that it keeps for watches, so the two sizes are comparable.
      */
     static final int ENTRY_OVERHEAD_BYTES = 256;
 
@@ -53,9 +56,9 @@ final class StateProgress {
     private static final int PAGE_OVERHEAD_BYTES = 4 << 10;
 
     /**
-     * The keys that the subscriber has not received yet because {@link #select} omitted them. An entry is omitted if it
-     * is newer than the subscriber's position in the stream of changes. When the key's change is delivered, the key is
-     * removed from this set.
+     * The keys whose entries {@link #select} has skipped, and that the subscriber is therefore still missing. An entry
+     * is skipped if it is so new that the subscriber has yet to receive the change event for it. That event will bring
+     * the value instead. When a change event for the key is delivered, the key is removed from this set.
      */
     private final Set<Bytes> missing = new HashSet<>();
 

@@ -10,9 +10,9 @@ package io.elastickv.embedded.internal.node.base;
  * @param minimumBytes the minimum number of bytes that a group writes to the log between two checkpoints
  * @param stateRatio the amount of log that makes a checkpoint due, as a multiple of the size of the group's state
  * @param logLimitBytes the size limit of the node's log, which all Raft groups share. When the log exceeds the limit,
- *     every group with entries in the oldest part of the log writes a checkpoint, even if no checkpoint is due. The
- *     limit is raised if the groups' states are large: it is at least their total size multiplied by the parameters
- *     {@code stateRatio} and {@code retained}.
+ *     every group with entries in the oldest part of the log writes a checkpoint, even if none is due. The limit is
+ *     raised automatically if the groups hold much data. It is never lower than {@code stateRatio * retained} times the
+ *     total size of the groups' states.
  * @param retained the number of checkpoints that a group keeps; the log reaches back to the oldest of them
  */
 public record CheckpointPolicy(long minimumBytes, double stateRatio, long logLimitBytes, int retained) {
@@ -53,8 +53,9 @@ public record CheckpointPolicy(long minimumBytes, double stateRatio, long logLim
      *   <li>Normally the result is 3. Checkpoints then hardly slow down the application's writes, even on busy
      *       processors (docs/benchmarks.md).
      *   <li>The result drops as a checkpoint becomes overdue.
-     *   <li>The result is 0 (no pauses) if {@code urgency} is 3 or more. The urgency is that high while a caller is
-     *       waiting for the checkpoint, and while the node's log is too large.
+     *   <li>The result is 0, so that the checkpoint is written at full speed, if {@code urgency} is 3 or more. A
+     *       checkpoint always counts as that urgent while a caller is waiting for it, and while the node's log is too
+     *       large.
      * </ul>
      *
      * @param urgency how overdue the checkpoint is. At 1, the log has grown just enough to make a checkpoint due. At 2,

@@ -24,8 +24,9 @@ final class EssentialTasks {
      * node's control thread, which normally runs the task. While the shortage lasts, a second thread runs the task
      * every {@code millis} milliseconds.
      *
-     * <p>Returns a wrapper that the node's control thread must run instead of the task itself. The wrapper holds a
-     * lock, so the control thread and the fallback thread never run the task at the same time.
+     * <p>This method returns a wrapper around {@code task}, and the thread that normally runs the task must run the
+     * wrapper instead. During a shortage of file descriptors, a second thread runs the same wrapper. The wrapper holds
+     * a lock while the task runs, so the two threads never run the task at the same time.
      */
     Runnable add(long millis, Runnable task) {
         Object lock = new Object();

@@ -29,9 +29,11 @@ public final class MajorityClock implements LongSupplier {
     private static final long FAR = Long.MAX_VALUE / 4;
 
     /**
-     * The earliest and latest time that this node's clock can show and still be the median of all members' clocks. For
-     * example, if the two other members show 12:00:01 and 12:00:03, these two times are the bounds. Both bounds are
-     * stored as offsets from this node's monotonic clock, in milliseconds.
+     * The earliest and the latest time that this node's clock could show and still be the median of all members'
+     * clocks. For example, if the two other members show 12:00:01 and 12:00:03, those two times are the bounds.
+     *
+     * <p>Each bound is stored as an offset from this node's monotonic clock, in milliseconds. The bounds therefore
+     * advance as time passes.
      */
     private record Bounds(long earlier, long later) {}
 

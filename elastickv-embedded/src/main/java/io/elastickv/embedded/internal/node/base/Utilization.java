@@ -13,8 +13,8 @@ import java.util.stream.LongStream;
  *
  * <ul>
  *   <li>All processors together, including their use by other processes.
- *   <li>Each event loop separately, because a shard runs on only one loop. A loop that has work but is waiting for a
- *       processor counts as busy.
+ *   <li>The busiest event loop. The loops are not averaged, because a shard runs on only one loop and cannot use the
+ *       idle time of the others. A loop that has work but is waiting for a processor counts as busy.
  *   <li>The disk.
  *   <li>The network.
  * </ul>

@@ -36,8 +36,9 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>a group for which a checkpoint was requested;
  *   <li>if the node's log is too large, a group whose entries keep the oldest log file from being freed;
- *   <li>the group whose log has grown the most relative to the size of its state, or a group that needs a checkpoint
- *       only to free the disk space of deleted data (see {@link SpaceReclaimer}).
+ *   <li>among the remaining groups, the checkpointer chooses the group whose log has grown the most relative to the
+ *       size of its state. A group can also be chosen at this stage if it needs a checkpoint only to free the disk
+ *       space of deleted data (see {@link SpaceReclaimer}).
  * </ol>
  *
  * <p>{@link #poll} must be called about every 100 ms, by one thread at a time. Any thread may call {@link #request}.
@@ -53,8 +54,8 @@ public final class Checkpointer {
 
     /**
      * The urgency of a checkpoint whose only purpose is to free the disk space of deleted data. The most urgent
-     * checkpoint is written first. A routine checkpoint becomes due at an urgency of 1, so it exceeds this value only
-     * when it is clearly overdue.
+     * checkpoint is written first. For comparison, a routine checkpoint has an urgency of 1 when it becomes due, and
+     * its urgency rises as the log grows. A routine checkpoint therefore goes first only if it is clearly overdue.
      */
     private static final double RECLAIM_URGENCY = 1.5;
 
@@ -200,9 +201,10 @@ public final class Checkpointer {
     }
 
     /**
-     * Returns how long the thread that writes a checkpoint should pause, as a multiple of the time that the thread
-     * spends writing. The pauses get shorter as any group's need for a checkpoint gets more urgent. The need is most
-     * urgent if a caller is waiting for a checkpoint.
+     * Returns how strongly to throttle the writing of checkpoints, which would otherwise slow down the application. For
+     * example, a result of 3 makes the writing thread pause for 30 ms after 10 ms of work. The more urgently any Raft
+     * group on this node needs a checkpoint, the lower the result. If a caller is waiting for a checkpoint, the result
+     * is 0 and the thread does not pause.
      */
     private int pauses(Collection<CheckpointedReplica> all, Set<Integer> pressing) {
         double most = awaited ? Double.MAX_VALUE : 0;
@@ -215,9 +217,10 @@ public final class Checkpointer {
     }
 
     /**
-     * Returns whether the node's log is too large. The log must exceed both the configured limit and the total amount
-     * of log that the Raft groups normally keep. A group's normal amount is proportional to the size of the group's
-     * state.
+     * Returns whether the log that the node's Raft groups share is too large. Exceeding the configured limit is not
+     * enough, because a group with a large state writes checkpoints rarely and therefore needs a long log. Each group
+     * is entitled to an amount of log in proportion to the size of its state. The log is too large only if it also
+     * exceeds the sum of these amounts.
      */
     private boolean logIsTooLarge(Collection<CheckpointedReplica> all) {
         long size = log.sizeBytes();

@@ -89,8 +89,9 @@ public final class SnapshotServer {
         this.nanos = nanos;
         this.pacer = new RateLimiter(bytesPerSecond, nanos);
         this.figures = figures;
-        // Start the lease IDs at the current clock value so that IDs from before a restart are not reused. A reading
-        // node may still send an old ID.
+        // Each snapshot transfer gets an ID, which the receiving node sends with its requests. Start the IDs at the
+        // current clock value, so that they do not repeat after this node restarts. A request for a transfer from
+        // before the restart could otherwise be mistaken for a request for a new transfer.
         this.nextLease = new AtomicLong(nanos.getAsLong());
     }
 

@@ -29,9 +29,9 @@ import java.util.Map;
  * <p>A replica normally keeps two checkpoints and the log after the older one, in case the newer one is damaged. Both
  * checkpoints may contain deleted data, so freeing the space takes two new checkpoints.
  *
- * <p>An idle replica cannot simply write these two checkpoints. A checkpoint is identified by the index of the last
- * applied log entry. Without writes, that index stays the same, so the second checkpoint would be the same as the
- * first.
+ * <p>A replica that receives no writes cannot write two new checkpoints in a row. A checkpoint is identified by the
+ * index of the last applied log entry. Without writes, that index stays the same, so the second checkpoint would be the
+ * same as the first.
  *
  * <p>How an idle replica frees disk space depends on its Raft group:
  *
@@ -130,9 +130,10 @@ final class SpaceReclaimer {
     }
 
     /**
-     * Reports the sizes of the replica's checkpoints to the {@link ShrinkDetector}. A checkpoint may date from before a
-     * restart, or may come from another replica. The checkpoint can therefore show that the data once had a size that
-     * the detector never saw.
+     * Reports the sizes of the replica's checkpoints to the {@link ShrinkDetector}, which notices deletions by
+     * comparing the data's current size with its largest known size. The detector may have missed that largest size,
+     * because a checkpoint can date from before a restart or come from another replica. For example, if a restarted
+     * replica has 1 GB of data and a checkpoint of 10 GB, only the checkpoint reveals that disk space can be freed.
      */
     private static void noteCheckpoints(Replica replica, List<Snapshot> kept) {
         if (kept.isEmpty() || kept.get(0).index() == replica.newestIndex) {
@@ -149,9 +150,9 @@ final class SpaceReclaimer {
      * should be freed still contain entries that the replica has already applied.
      */
     private boolean pinsLog(CheckpointedReplica group, ReplicaStatus status) {
-        // The replica's status and the shared log each report the replica's first log index. The two values differ
-        // while a compaction is still being written to disk. Return false during that time, because the compaction may
-        // be enough to free the log files.
+        // Return false while a log compaction is still being written to disk, because that compaction may be enough to
+        // free the old log files. To detect this case, compare the replica's first log index as reported by its status
+        // and by the shared log. The two values differ until the compaction is on disk.
         return log.delaysShrinking(group.groupId())
                 && status.firstIndex() == log.group(group.groupId()).firstIndex()
                 && status.firstIndex() <= status.appliedIndex();
@@ -161,8 +162,9 @@ final class SpaceReclaimer {
      * Schedules a second checkpoint as a fallback, if damage to the replica's only checkpoint would be unrecoverable.
      * That is the case if the replica is the only voter of its group and has no log entries from before the checkpoint.
      *
-     * <p>For example, a shard that a split has just created has one checkpoint and no earlier log. If the checkpoint is
-     * damaged, the data can be recovered only from the original shard's log, which may soon be discarded.
+     * <p>For example, a shard that a split has just created depends on a single checkpoint. The shard's own log has no
+     * earlier entries from which the data could be rebuilt. If the checkpoint is damaged, only the log of the original
+     * shard can restore the data, and that log may soon be discarded.
      */
     private static void requireFallback(Replica replica) {
         ReplicaStatus status = replica.group.status();
@@ -202,9 +204,10 @@ final class SpaceReclaimer {
         }
         List<Snapshot> kept = status.checkpoints();
         if (kept.isEmpty() || kept.get(0).index() < replica.target) {
-            // If the replica is the only voter, the new checkpoint must share no file with the previous checkpoint. The
-            // older log is about to be discarded, so the previous checkpoint will be the only fallback if the new
-            // checkpoint is damaged.
+            // Successive checkpoints can share files, so one damaged file could ruin both. A group's only voter cannot
+            // take that risk. It has no other replica to recover from, and it is about to discard the old log entries
+            // from which it could rebuild the data. It therefore writes a checkpoint that shares no file with the
+            // previous one.
             return isOnlyVoter(status) ? Step.INDEPENDENT_CHECKPOINT : Step.CHECKPOINT;
         }
         if (group.snapshots().pinnedIndex() < replica.target) {

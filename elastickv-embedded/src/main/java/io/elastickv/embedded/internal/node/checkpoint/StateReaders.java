@@ -107,9 +107,10 @@ public final class StateReaders {
     }
 
     /**
-     * Returns a human-readable description of the node's progress in fetching a snapshot. The text keeps changing while
-     * the transfer advances. It also keeps changing for a limited time while the snapshot is being written or loaded.
-     * An unchanged text therefore indicates a stalled transfer.
+     * Returns a human-readable description of how far {@code node} has got in fetching a snapshot. Callers may treat
+     * the transfer as stalled if the text stops changing. While data is being sent, the text shows the percentage sent.
+     * While the snapshot is being written or loaded, no progress can be measured, so the text shows the elapsed time,
+     * which stops counting when that phase has taken too long.
      *
      * @param stateBytes the approximate size of the checkpoint, if a checkpoint must be written first
      * @return the description, or an empty string if the node is not fetching a snapshot from this replica

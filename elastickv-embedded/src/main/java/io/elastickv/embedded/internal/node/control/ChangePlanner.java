@@ -154,9 +154,9 @@ final class ChangePlanner {
                     return new Change(lost != null ? new MemberChange.Remove(lost) : new MemberChange.Promote(learner));
                 }
             } else if (observations.isAlone(learner)) {
-                // This learner's data directory was lost. Keep the learner in the Raft configuration until a
-                // replacement has been added. The configuration is the only record that the learner's node should have
-                // a replica.
+                // This learner's data directory was lost, so create a new replica on the same node. Remove the old
+                // learner from the Raft configuration only after the new one has been added. If it were removed first,
+                // nothing would remind this leader or a later leader that the node needs a replica.
                 if (observations.reachable().contains(node)) {
                     return observations.make(node);
                 }
@@ -186,9 +186,9 @@ final class ChangePlanner {
      * <p>A node normally creates its replica of the new shard when it applies the parent shard's split entry. A lagging
      * node may skip that entry by installing a later snapshot, and then creates no replica.
      *
-     * <p>The new shard's leader cannot see whether a node has missed the split and therefore lacks its replica. If a
-     * node is reachable but its replica has never responded, the leader asks the node to create the replica. The node
-     * then checks whether the replica is really missing.
+     * <p>When a follower of a newly split shard does not respond, the leader cannot tell whether that replica is slow
+     * or was never created. If the follower's node is reachable, the leader therefore asks that node to create the
+     * replica. The request is harmless if the replica exists, because the node checks for that first.
      *
      * @param first the shard's configuration at the time of the split
      */

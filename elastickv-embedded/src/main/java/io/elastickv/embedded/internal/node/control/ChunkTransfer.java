@@ -58,10 +58,10 @@ final class ChunkTransfer {
     private static final int CATCH_UP_PARTS = 8;
 
     /**
-     * Limits how many different progress messages a transfer produces. Each message shows the bytes sent, rounded down
-     * to a multiple of 1/1,000 of the total size. The merge's coordinator (the placement driver) remembers the
-     * messages, and takes each new message as a sign of progress. The coordinator can remember only a limited number of
-     * messages.
+     * The number of steps in which a transfer reports its progress. The reported byte count is rounded down to a
+     * multiple of 1/1,000 of the total size, so the progress text takes only about 1,000 different values. The
+     * placement driver, which supervises the transfer, detects progress by checking whether it has seen a text before.
+     * The rounding is needed because the driver can remember only a limited number of texts.
      */
     private static final int PROGRESS_STEPS = 1_000;
 
@@ -212,9 +212,9 @@ final class ChunkTransfer {
      * that outage. If too much remains, this method abandons the transfer.
      */
     private void giveIfSmall(long remainingBytes) {
-        // The unsent data may exceed its limit, mostBytes, by a margin of pieceBytes. At its smallest setting,
-        // mostBytes is too small for a single value of the maximum size. Without the margin, one write of such a value
-        // would abort the transfer.
+        // Finish the transfer if the data that remains to be sent is within the limit (mostBytes) plus a small margin
+        // (pieceBytes). On a small heap, the limit is as low as 16 MiB, which is not quite enough for one entry with a
+        // value of the maximum size. Without the margin, a single write of such a value would abort the transfer.
         if (remainingBytes <= sizes.mostBytes() + sizes.pieceBytes()) {
             give();
         } else {
@@ -304,9 +304,10 @@ final class ChunkTransfer {
 
     private void retry(String why) {
         problem = why;
-        // The target shard may have a new leader, so look the leader up in this node's replica of the target shard. Do
-        // not rely on the merge's coordinator to report the new leader. The coordinator tells only the source shard's
-        // leader, and this node may no longer lead the source shard.
+        // The request may have failed because the target shard has a new leader, so ask this node's replica of that
+        // shard who leads it. Do not wait for the placement driver, which coordinates the merge, to announce the new
+        // leader. The driver notifies only the node that leads the source shard, and this node may have lost that role
+        // since the transfer began.
         String leader = context.owners().leaderOf(target.shard());
         if (leader != null) {
             target = target.at(target.shard(), leader);

@@ -32,9 +32,9 @@ final class MemoryRefusals {
     /**
      * Records a refusal.
      *
-     * @param restores whether the node refused a replica that was meant to replace a replica that the same node has
-     *     lost. If true, the refusal is also logged as a warning, because no caller is waiting who could be told of the
-     *     refusal
+     * @param restores whether the refused replica was needed to repair the shard, because {@code node} had lost its
+     *     earlier replica. Such a repair runs in the background, with no caller to whom the refusal could be reported.
+     *     The refusal is therefore also logged as a warning
      */
     synchronized void add(int shard, String node, String reason, boolean restores, long nowNanos) {
         refusals.values().removeIf(refusal -> nowNanos - refusal.atNanos >= VALID_NANOS);

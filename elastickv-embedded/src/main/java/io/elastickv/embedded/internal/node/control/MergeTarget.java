@@ -32,9 +32,11 @@ final class MergeTarget {
     static final Answer ALREADY_OWNED = Answer.done("the target shard already owns the slots");
 
     /**
-     * In a merge, the source shard's leader sends the data in parts. After an election, a new leader may want to
-     * restart this copy. Once this many parts have arrived, the new leader must wait as long as the former leader keeps
-     * sending parts. With fewer parts, restarting is cheaper than waiting.
+     * The number of parts that must have arrived before a merge's data transfer is protected from being restarted. The
+     * leader of the source shard sends the data in parts, and keeps sending even if it loses the leadership. The new
+     * leader may meanwhile try to start the transfer again from the beginning. If this many parts have already arrived,
+     * the new leader must wait while the old transfer makes progress; with fewer parts, restarting is cheaper than
+     * waiting.
      */
     private static final int PROTECTED_PARTS = 8;
 
@@ -79,9 +81,10 @@ final class MergeTarget {
             } else if (decoded instanceof AbsorbSlots slots) {
                 propose(shard, command, answer, host -> check(host, slots), ABSORBED);
             } else if (decoded instanceof GiveSlots) {
-                // Unlike the other commands, GiveSlots is for the merge's source shard, which this node now leads. A
-                // former leader of that shard has finished copying the slots, but can no longer propose commands. The
-                // former leader has therefore sent GiveSlots here, and this node proposes the command on its behalf.
+                // GiveSlots makes the source shard of a merge give up the slots that have been copied. The node that
+                // did the copying normally proposes this command itself, as that shard's leader. If it has lost the
+                // leadership during the copy, it forwards the command to the new leader, which is this node. So in this
+                // case only, "shard" is the source of the merge and not the target.
                 propose(shard, command, answer, host -> null, SlotMoves.GIVEN);
             } else if (decoded instanceof DiscardCopy) {
                 propose(shard, command, answer, host -> null, "the unfinished copy has been deleted");
@@ -128,15 +131,16 @@ final class MergeTarget {
             return part.number() < copy.parts() ? Answer.done(PART_ARRIVED) : null;
         }
         if (ChunkSender.termOf(copy.id().attempt()) == ChunkSender.termOf(id.attempt())) {
-            // The source shard's leader has given up its earlier attempt to copy the slots and has started again. Both
-            // attempts have the same Raft term, so they must come from the same leader. Accept the new attempt at once,
-            // because the slots may already be unavailable and cannot serve requests again until their data has
-            // arrived.
+            // The sender has abandoned its own unfinished copy and started again. The old and the new copy were started
+            // in the same Raft term of the source shard, so they come from the same leader. Accept the new copy without
+            // waiting for the old one to time out. The source shard may already have stopped serving the slots, which
+            // then stay unavailable until their data has arrived here.
             return null;
         }
-        // The source shard has a new leader that wants to restart the copy, but the former leader may still be sending.
-        // If the former leader's copy is well advanced, let it continue. Otherwise every election would restart the
-        // copy, and with frequent elections a large copy would never finish.
+        // Two nodes are trying to copy slots to this shard, because the shard that gives up the slots has elected a new
+        // leader. The former leader still has the data as a follower, and keeps sending. If its copy is well advanced
+        // and still making progress, make the new leader wait. Otherwise every election would restart the copy, and
+        // with frequent elections a large copy would never finish.
         long idleMillis = host.group().clockMillis() - copy.lastPartMillis();
         return copy.id().epoch() == id.epoch()
                         && copy.parts() >= PROTECTED_PARTS
@@ -173,9 +177,9 @@ final class MergeTarget {
     void checkMemory(int shard, Footprint slots, Consumer<Answer> answer) {
         onLeader(shard, answer, host -> {
             SlotRanges owned = host.stateMachine().ownership().slots();
-            // Ask each node whether it has memory for the whole shard, at the shard's size after the merge step. The
-            // node itself subtracts the data that its replica already holds, including any data that the merge has
-            // already copied.
+            // Ask each node for enough memory to hold the merge's target shard in full: the shard's current data plus
+            // the incoming slots. Nothing is counted twice, because the node reserves only the part of that total that
+            // its replica does not hold yet. Data that the merge has already copied counts as held.
             Footprint merged = owned.isEmpty()
                     ? slots
                     : ReplicaFootprints.ofSlots(host, owned.first(), owned.last())

@@ -28,9 +28,9 @@ import java.util.concurrent.ConcurrentHashMap;
 final class OrphanReplicas {
 
     /**
-     * The time after which a replica counts as an orphan (left behind). The time runs while the replica is not a member
-     * of its Raft group and is looking for a leader. A replica that is merely being added or removed stops looking
-     * sooner.
+     * How long a replica outside its Raft group must keep looking for the group's leader before the replica counts as
+     * abandoned (an orphan). The wait is needed because a replica is also briefly outside the group, and without a
+     * leader, while it is being added or removed.
      */
     private static final long ORPHAN_AFTER_NANOS = 10_000_000_000L;
 
@@ -50,9 +50,10 @@ final class OrphanReplicas {
      * Records a report that {@code node} has an orphan. An orphan is a replica that looks for a leader but is not a
      * member of the group.
      *
-     * <p>Returns true if the orphan has been reported for {@link #ORPHAN_AFTER_NANOS}. The caller should then have the
-     * group mark the orphan as removed, and confirm that through {@link #told}. Until the caller confirms, the method
-     * returns true once more each time the reports have continued for another such period.
+     * <p>Returns true if the reports about this replica have kept arriving for {@link #ORPHAN_AFTER_NANOS}. The caller
+     * should then have the Raft group mark the replica as removed, and call {@link #told} once that has succeeded. Each
+     * result of true restarts the wait. So if the removal fails and the reports continue, this method returns true
+     * again one period later.
      */
     boolean isLasting(int shard, String node, long nowNanos) {
         Orphan orphan = new Orphan(shard, node);
@@ -68,9 +69,9 @@ final class OrphanReplicas {
     }
 
     /**
-     * Records that the Raft group has committed the removal of the orphan on {@code node}. The node may keep reporting
-     * the orphan until the node has deleted that replica. {@link #isLasting} returns false for those reports, so that
-     * the caller does not request the removal a second time.
+     * Records that the shard's Raft group has committed the removal of a leftover replica on {@code node}, so that the
+     * removal is not requested twice. Until the node has deleted the replica, the node may keep reporting that the
+     * replica has no leader. After this call, {@link #isLasting} ignores those reports and returns false.
      */
     void told(int shard, String node) {
         sightings.computeIfPresent(

@@ -164,8 +164,9 @@ final class OwnershipChanges {
             @Override
             public void applied(Object result) {
                 if (result instanceof CommandResult.WrongShard wrong) {
-                    // The command had no effect, because the shard's slot ownership has changed. Tell the caller to
-                    // retry. An earlier attempt of the same request may have caused the change, in which case the retry
+                    // The shard rejected the command because the shard's slot ownership has changed. This need not be a
+                    // failure: if the request was sent twice, the first copy may have made exactly the requested
+                    // change. So tell the caller to retry. If the change has been made, the retry detects that and
                     // reports success.
                     answer.accept(Answer.later("the shard's epoch has changed to " + wrong.epoch()));
                 } else {

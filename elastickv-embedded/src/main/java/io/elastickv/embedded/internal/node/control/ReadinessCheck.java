@@ -121,8 +121,10 @@ public final class ReadinessCheck {
      * used. A replica that was up to date in the previous check still counts as up to date, because a running node does
      * not lose data.
      *
-     * <p>Reusing the previous result keeps healthy nodes ready when a group's leader fails. Without that result, all
-     * other nodes would report that they are not ready, and a load balancer would stop using them.
+     * <p>A node relies on its previous readiness check so that one failed leader does not make all the healthy nodes
+     * look unready. Only a group's leader can confirm that a replica is up to date. If every check needed a new
+     * confirmation, all nodes in a leaderless group would report "not ready", and a load balancer would stop using
+     * them.
      */
     private @Nullable String missing(int group, GroupHealth health, String node) {
         String missing = health.missing(node);

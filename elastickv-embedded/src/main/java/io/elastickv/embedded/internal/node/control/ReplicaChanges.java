@@ -357,9 +357,10 @@ public final class ReplicaChanges {
                     Made made = Made.decode(answer);
                     if (made.made()) {
                         ReplicaKey key = ReplicaKey.parse(made.text());
-                        // Add the replica as a learner right away, before any other membership change. The replica was
-                        // created for the next version number of the Raft configuration. If another change uses that
-                        // number first, the replica can no longer be added.
+                        // Add the new replica as a learner right away, because only the very next membership change can
+                        // add it. For example, if the group's Raft configuration has version 6, the replica's ID
+                        // contains version 7, and only configuration 7 may add that ID. If another change becomes
+                        // configuration 7, the replica can never join.
                         onLoop(host, () -> {
                             making.remove(shard);
                             join(host, make.node(), nodeId, key);
@@ -396,9 +397,9 @@ public final class ReplicaChanges {
             return;
         }
         if (!key.isIn(nodeId) || inEffect.version() >= key.version()) {
-            // The node did not create a new replica. Instead, it answered with the ID of an old replica that it still
-            // holds. The old replica may be a former member of the group, so it must not be added. The node deletes the
-            // old replica once it receives the group's current configuration.
+            // This leader asked the node to create a replica, but the node answered with the ID of an old replica that
+            // it still holds. Do not add that ID to the group: it may belong to a removed member, and a removed ID must
+            // never be reused. The node deletes the old replica once it receives the group's current configuration.
             recordProblem(host.group().groupId(), "node " + node + " has not yet deleted its previous replica");
             return;
         }

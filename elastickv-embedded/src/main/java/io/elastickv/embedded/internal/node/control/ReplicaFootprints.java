@@ -16,9 +16,12 @@ import java.util.WeakHashMap;
  * been compacted, the replica replays the whole log. The new replica therefore passes through earlier states of the
  * shard. If data has been deleted in the meantime, those states are larger than the current state.
  *
- * <p>The estimate is the largest size that a new replica would reach while it replays the shard's log. For example, if
- * a shard shrinks from 100 MB to 10 MB, the estimate stays at 100 MB at least until the shard's next checkpoint. A
- * shard writes a checkpoint soon after shrinking (ADR 0040). This class is thread-safe.
+ * <p>The memory estimate for a new replica is the largest size that the shard had during the part of the log that the
+ * replica must replay. For example, suppose that deletions shrink a shard from 100 MB to 10 MB. A new replica still
+ * needs 100 MB, at least until a new checkpoint lets it skip the deleted data. A shard therefore writes a checkpoint
+ * soon after shrinking (ADR 0040).
+ *
+ * <p>This class is thread-safe.
  */
 final class ReplicaFootprints {
 

@@ -40,9 +40,9 @@ public final class SlotMoves {
     private static final Answer NOT_LEADER = Answer.noLeader("");
 
     /**
-     * A dummy value for the expected epoch (the version of a shard's slot ownership) in a {@link GiveSlots} command. No
-     * shard ever has this epoch. The value is for a {@code GiveSlots} object that only lists the slots whose data must
-     * be sent, after the shard has already given those slots away.
+     * A placeholder for the expected epoch (the version of a shard's slot ownership) in a {@link GiveSlots} object that
+     * is never executed as a command. After a shard has given up slots, this class builds such an object only to
+     * describe the slots whose data remains to be sent. No shard ever has this epoch.
      */
     private static final long NO_EPOCH = -1;
 
@@ -62,9 +62,10 @@ public final class SlotMoves {
      * @param pieceBytes the preferred amount of data in one log entry. Before cluster version 3, this is also the
      *     preferred amount of data that one merge step moves
      * @param chunkBytes the preferred size of a chunk from cluster version 3 on
-     * @param mostBytes the maximum amount of data that may still be unsent when the source shard gives up the slots.
-     *     The slots are unavailable until that data has arrived. Before cluster version 3, no data is sent in advance,
-     *     so a slot larger than this limit cannot be moved
+     * @param mostBytes the maximum amount of data that a merge step may send while the moving slots are unavailable.
+     *     The slots are unavailable from when the source shard stops serving them until all their data has reached the
+     *     target shard. From cluster version 3 on, most data is sent before that period. Earlier versions send all data
+     *     during that period, so they cannot move a slot that is larger than this limit
      * @param sessionsBytes the maximum size of the results that the shard's client sessions keep for retries. Every
      *     merge step sends these results along with the slots' data
      * @param commandBytes the maximum size of a log entry and of a message
@@ -74,9 +75,9 @@ public final class SlotMoves {
         /**
          * The default size limits of a merge. {@code mostBytes} is normally 64 MiB, which takes a few seconds to send.
          *
-         * <p>If the heap is smaller than 768 MiB, {@code mostBytes} is reduced to a twelfth of the heap, but not below
-         * 16 MiB. The heap matters because a cluster that runs at cluster version 2 keeps all data of one merge step on
-         * the heap.
+         * <p>If the heap is smaller than 768 MiB, the size limit {@code mostBytes} is reduced to a twelfth of the heap,
+         * but not below 16 MiB. The heap size matters because, at cluster version 2, each step of a shard merge keeps
+         * all the data that it moves on the heap.
          */
         public static final Sizes DEFAULTS = new Sizes(
                 256 << 10,
@@ -161,9 +162,9 @@ public final class SlotMoves {
 
     private Answer measured(ShardStateMachine machine, int first, List<MergeChunk.Session> sessions) {
         if (!version.isAtLeast(ClusterVersion.SECOND)) {
-            // Merges need cluster version 2. In version 1, all data of a merge step must fit into one log entry.
-            // Measuring the slots now cannot guarantee a fit, because later writes could add large values before the
-            // slots move.
+            // Do not merge shards while the cluster still runs at cluster version 1. That version can move a batch of
+            // slots only if all their data fits into a single log entry. No size check here could guarantee that,
+            // because clients can still write large values to the slots before the slots move.
             return Answer.later(
                     "shards cannot be merged before cluster version 2 is active; finish upgrading all nodes");
         }
@@ -176,8 +177,9 @@ public final class SlotMoves {
                     + " bytes of results for retries, which is too much to move");
         }
         if (version.isAtLeast(ClusterVersion.THIRD)) {
-            // Each merge step has a fixed overhead, because it sends all client sessions of the shard. If the sessions
-            // are large, make the step larger too: twice the size of the sessions, up to mostBytes.
+            // Choose how much slot data the next merge step moves. Every step also sends all of the shard's client
+            // sessions, so with large sessions, small steps would mostly resend the same sessions. Therefore move at
+            // least twice as much slot data as session data, but no more than mostBytes.
             long chunkBytes = Math.min(sizes.mostBytes(), Math.max(sizes.chunkBytes(), 2 * bytes));
             return Answer.done(Integer.toString(Math.max(first, machine.measure(chunkBytes, Long.MAX_VALUE))));
         }
@@ -195,8 +197,9 @@ public final class SlotMoves {
     /**
      * Makes the source shard of a merge give up the requested slots, and sends the slots' data to the target shard.
      *
-     * <p>From cluster version 3 on, most of the data is sent before the source shard gives up the slots. With an
-     * earlier cluster version, the request is refused if the slots have grown too large for one merge step.
+     * <p>From cluster version 3 on, a merge sends most of the moving slots' data while their old shard is still serving
+     * them. Earlier versions send all the data after the old shard has stopped serving the slots, and limit its size.
+     * With those versions, this method refuses to move slots that have grown beyond the limit.
      *
      * <p>The slots are unavailable until their data has arrived at the target shard, so this method sends the data
      * right away. It does not wait until the merge's coordinator (the placement driver) requests the data through
@@ -309,9 +312,10 @@ public final class SlotMoves {
         ShardStateMachine machine = host.stateMachine();
         if (!version.isAtLeast(ClusterVersion.SECOND)
                 && machine.chunkBytes(request.first(), request.last()) > sizes.commandBytes()) {
-            // Cluster version 1 requires the slots' data to fit into one log entry, but the data is too large. Do not
-            // read the data, which could overflow the heap. The real cluster version may be higher, because a node that
-            // has just started assumes version 1 until it learns the real one. Therefore ask the caller to retry later.
+            // The slots' data is too large for one log entry, and cluster version 1 cannot move it in several entries.
+            // Answer "retry later" rather than refusing, because the cluster may really run a higher version: a node
+            // that has just started assumes version 1 until it learns otherwise. Answer without reading the data, which
+            // could overflow the heap.
             answer.accept(Answer.later(
                     "the slots are too large to move before cluster version 2 is active; finish upgrading all nodes"));
             return;

@@ -54,9 +54,10 @@ public record HeldReplicas(
     public static final int OLDEST_VERSION = 1;
 
     /**
-     * The format number that makes the first release of Elastickv reject the data directory. The file gets this number
-     * when the node's log may contain commands that the first release does not support. Apart from the number, the file
-     * is the same as in format {@link #VERSION}.
+     * The format number that is written to the {@value #FILE} file to lock the first release of Elastickv out of the
+     * data directory. That release does not know this number, and so rejects the directory. A node writes this number
+     * once its log may contain commands that the first release does not support. The rest of the file is the same as
+     * with the usual format number, {@link #VERSION}.
      */
     public static final int NEWEST_VERSION = 3;
 
@@ -95,9 +96,10 @@ public record HeldReplicas(
     }
 
     /**
-     * Returns whether {@code key}, which identifies a replica, is too old for a new replica of {@code shard}. Removing
-     * a replica records a {@link ReplicaKey#version}, and later replicas of the shard need a higher version. For
-     * example, after a removal with version 7, only keys with version 8 or higher may be used.
+     * Returns whether an earlier removal of this node's replica of {@code shard} forbids using {@code key} as the ID of
+     * a new replica. Each key contains a version number ({@link ReplicaKey#version}), and a removal bans all keys up to
+     * a certain version. For example, after a removal that bans versions up to 7, this method returns true for a key
+     * with version 7 and false for version 8.
      */
     public boolean wasRemoved(int shard, ReplicaKey key) {
         Long version = removed.get(shard);
@@ -138,8 +140,9 @@ public record HeldReplicas(
     }
 
     /**
-     * Returns a copy without the replica of {@code shard}. A {@link ReplicaKey} whose version is at most
-     * {@code version} can never be used for that shard again.
+     * Returns a copy of this list of replicas in which the replica of {@code shard} is removed. The copy also bans old
+     * replica IDs permanently: any later replica of the shard needs a {@link ReplicaKey#version} that is higher than
+     * {@code version}.
      */
     public HeldReplicas without(int shard, long version) {
         SortedMap<Integer, ReplicaKey> fewer = new TreeMap<>(held);
@@ -152,8 +155,9 @@ public record HeldReplicas(
     }
 
     /**
-     * Returns a copy without the replica of {@code shard}, which must never have participated in its group. Unlike
-     * {@link #without}, this method lets a later replica use the same {@link ReplicaKey}.
+     * Returns a copy of this list of replicas in which the replica of {@code shard} is removed, but its ID
+     * ({@link ReplicaKey}) stays available for a later replica. Use this method only for a replica that has never
+     * participated in its Raft group. For any other replica, use {@link #without}, which bans the ID.
      */
     public HeldReplicas withoutUnused(int shard) {
         SortedMap<Integer, ReplicaKey> fewer = new TreeMap<>(held);

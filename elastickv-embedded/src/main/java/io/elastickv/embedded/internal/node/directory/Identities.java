@@ -137,8 +137,9 @@ public final class Identities {
     /**
      * Accepts a member's new, empty data directory in place of the directory that the member has lost.
      *
-     * <p>The member describes its new directory in {@code hello}. If {@code hello} contains a {@link ClusterLayout},
-     * the directory has been part of a cluster before. Such a directory is not empty, and is not accepted.
+     * <p>Only an empty data directory can replace a member's lost directory. This method checks for that in
+     * {@code hello}, the message in which the member describes itself. If the message contains a {@link ClusterLayout},
+     * the member's directory has already been used in a cluster, and this method rejects the directory.
      *
      * @param heardOfFormer whether the member still appears to be running with its old directory. If true, the new
      *     directory is not accepted

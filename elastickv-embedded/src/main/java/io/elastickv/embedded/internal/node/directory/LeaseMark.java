@@ -13,9 +13,10 @@ import org.slf4j.LoggerFactory;
  * <p>With leader leases, a replica promises its leader not to vote for another candidate for a short time. The promise
  * must be kept even if the replica's node restarts.
  *
- * <p>The marker file matters when leader leases are turned off during a restart. With leases on, replicas refuse to
- * vote for a while after each start, which lets earlier leases expire. With leases off, replicas may vote at once. So
- * if a node with leases off finds the marker file, it delays its startup until the earlier leases have expired.
+ * <p>A node that is restarted with leader leases turned off must still honor the leases from its previous run. Its
+ * replicas would not do so by themselves, because replicas wait before voting after a start only if leases are on. A
+ * node with leases on therefore leaves a marker file in its data directory. If the node later starts with leases off
+ * and finds the file, it delays its startup until the old leases have expired.
  */
 public final class LeaseMark {
 
@@ -27,9 +28,10 @@ public final class LeaseMark {
      * The longest possible leader lease under any settings. During a lease, a replica has promised its leader not to
      * vote for another candidate.
      *
-     * <p>A future release must not simply raise the maximum lease duration. A restarted node of this release waits only
-     * this long before voting, and could therefore break a longer lease. Longer leases are safe only once all nodes
-     * know the higher limit.
+     * <p>Do not simply raise this constant in a future release. A restarted node of this release waits only 300 ms for
+     * earlier leader leases to expire before it votes. So a node that granted a longer lease and was then restarted
+     * with this release could vote while that lease is still valid. Longer leases are safe only once all nodes know the
+     * higher limit.
      */
     public static final long LONGEST_LEASE_NANOS = 300_000_000L;
 
@@ -39,9 +41,9 @@ public final class LeaseMark {
      * Creates or deletes the marker file, which records that the node was started with leader leases. Call this method
      * after locking the data directory and before the node joins the cluster.
      *
-     * <p>If {@code leases} is true, this method creates the marker file. If {@code leases} is false, an existing marker
-     * file means that leases from before the restart may still be valid. This method then waits {@code longestNanos}
-     * for those leases to expire, and deletes the file.
+     * <p>If the node is starting with leader leases on ({@code leases} is true), this method creates a marker file to
+     * record that. If the node is starting with leases off and the file exists, the previous run used leases, and some
+     * may still be valid. This method then waits {@code longestNanos} for those leases to expire, and deletes the file.
      *
      * @throws IllegalStateException if the wait is interrupted, or if the file cannot be created or deleted
      */

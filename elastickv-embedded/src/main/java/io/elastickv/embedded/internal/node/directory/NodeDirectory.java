@@ -241,8 +241,10 @@ public final class NodeDirectory extends DataDirectory implements ReplicaRecords
                 saveVersion(version);
                 savedVersion = version;
             }
-            // The first release of Elastickv must also reject this directory, but that release ignores the version
-            // file. It does check the format number of the replicas file, so save the replicas file in a newer format.
+            // Above cluster version 1, the log may contain commands that the first release of Elastickv does not know,
+            // so that release must not open this directory. Saving the required cluster version is not enough, because
+            // that release never reads it. So also rewrite the file that lists the node's replicas, with a format
+            // number that the first release rejects.
             if (version > ClusterVersion.FIRST && replicasFormat != HeldReplicas.NEWEST_VERSION && lastSaved != null) {
                 save(HeldReplicas.FILE, lastSaved.toText(HeldReplicas.NEWEST_VERSION));
                 replicasFormat = HeldReplicas.NEWEST_VERSION;

@@ -74,9 +74,13 @@ public record NodeDisk(
      * Rejects a loopback address for this node if the other members probably cannot reach the address. Loopback is the
      * default, so the user has probably forgotten to set this node's address.
      *
-     * <p>A loopback address is accepted in a cluster with a single member. It is also accepted if another known address
-     * is a loopback address. The known addresses are the members' stored addresses, the configured seeds and the
-     * configured join addresses.
+     * <p>This node may use a loopback address as its own address in two cases:
+     *
+     * <ul>
+     *   <li>The node is the cluster's only member, so no other member has to reach it.
+     *   <li>A member's stored address, a configured seed or a configured join address is a loopback address too. That
+     *       suggests that the nodes run on one machine.
+     * </ul>
      */
     private static void checkAddress(NodeConfig config, ClusterLayout layout) {
         Stream<PeerAddress> known = Stream.concat(

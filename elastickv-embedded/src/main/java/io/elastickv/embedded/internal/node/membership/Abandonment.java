@@ -21,8 +21,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes all nodes out of a cluster that was founded by mistake. The mistake is detected by the node that founded the
- * cluster, when that node discovers that it is already a member of an older cluster (see {@link OtherClusters}).
+ * Takes all nodes out of a cluster that was founded by mistake. The mistake happens when a member of an existing
+ * cluster loses its data directory, restarts while the other members are down, and founds a new cluster. That node
+ * detects the mistake when the old members contact it again (see {@link OtherClusters}).
  *
  * <p>A node that leaves a mistakenly founded cluster stops serving requests and notifies all connected nodes. Each
  * notified node leaves too, and passes on the notice. When a node that has left is restarted, the node enters the older
@@ -91,8 +92,9 @@ public final class Abandonment {
      * Starts sending periodic notices to the connected nodes. Each notice lists the clusters that this node has left
      * because they were founded by mistake. A recipient that is still in a listed cluster leaves that cluster too.
      *
-     * <p>This node sends the notices only until it joins a cluster again. From then on, this node refuses connections
-     * from members of the abandoned clusters, and {@link OtherClusters} tells those members to leave.
+     * <p>After leaving a mistakenly founded cluster, this node keeps telling that cluster's remaining members to leave
+     * too, but only until this node joins another cluster. Once this node has joined, it refuses connections from those
+     * members. If such a member makes contact later, {@link OtherClusters} tells it to leave instead.
      */
     public void begin() {
         List<String> left = directory == null ? List.of() : directory.leftClusters();

@@ -153,9 +153,10 @@ public final class ClusterEntry {
     /**
      * Returns the addresses at which to search for a cluster: the configured seeds and the discovered addresses.
      *
-     * <p>If another node contacts this node from an address that is missing from the returned list, the list is
-     * probably out of date. The missing addresses could belong to a cluster of which this node is already a member.
-     * This method therefore marks the list as incomplete, which keeps this node from founding a new cluster.
+     * <p>This node must not found a new cluster while an unexpected node is contacting it. A node is unexpected if its
+     * address is neither a configured seed nor a discovered address. Such contact suggests that discovery is out of
+     * date, and has missed a cluster to which this node already belongs. This method then marks its list of addresses
+     * as incomplete, which prevents the founding.
      */
     private Discovered searched() {
         Discovered found = discoveredAnd(contacts.seeds());
@@ -312,9 +313,10 @@ public final class ClusterEntry {
      * Returns the function with which a member of the cluster looks for further addresses of its peers. The result is
      * the user's discovery function, if one is configured.
      *
-     * <p>If no discovery function is configured, the returned function supplies the configured seed and join addresses.
-     * The function omits addresses that {@code known} already records for a member. Each remaining address is worth
-     * trying, because it may be a member's new or second address. If no address remains, this method returns null.
+     * <p>If the user has configured no discovery function, the configured seed and join addresses serve as the source
+     * of further peer addresses. Only addresses that the stored member list ({@code known}) lacks are used. They are
+     * worth trying, because a member may have moved to one of them or may have two addresses. If there is no such
+     * address, this method returns null.
      */
     private static @Nullable Callable<List<PeerAddress>> discoveryOfMember(
             NodeConfig.Contacts contacts, ClusterLayout known) {

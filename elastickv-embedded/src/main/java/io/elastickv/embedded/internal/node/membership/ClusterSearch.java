@@ -101,9 +101,10 @@ final class ClusterSearch {
                 ClusterLayout layout = hello.layout();
                 if (layout != null && !left.test(layout)) {
                     finish(layout);
-                    // The responding node is in no cluster. Ignore its answer if it has the same name as this node. The
-                    // node that may found a cluster is chosen by name. If two nodes with the same name counted each
-                    // other's answers, each could found a cluster.
+                    // The responding node is in no cluster. The founder creates a cluster only after all discovered
+                    // nodes have given this answer. Do not count the answer if it comes from a node with this node's
+                    // name. The founder is configured by name, so both nodes could consider themselves the founder and
+                    // create two clusters.
                 } else if (!hello.name().equals(self.name())) {
                     inNoCluster.add(address);
                 }

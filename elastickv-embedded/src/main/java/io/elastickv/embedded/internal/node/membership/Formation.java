@@ -52,9 +52,10 @@ import org.slf4j.LoggerFactory;
  * node must not form a new cluster. Asking the seeds (the configured initial members) is not enough, because the node
  * may be known only to members that joined later.
  *
- * <p>A node that has lost its data can still find its cluster, because the members keep trying to contact the node's
- * old address. Every node with an empty directory therefore listens briefly before it offers to form a new cluster. The
- * node makes no offer while any cluster reports the node as a current or former member.
+ * <p>A node with an empty data directory waits briefly before it agrees to form a new cluster. If the node is really a
+ * member that has lost its data, the other members are still trying to contact its address, so the node hears from them
+ * during the wait. As long as any cluster lists the node as a current or former member, the node does not agree to form
+ * a new one.
  *
  * <p>If the initial members were started with conflicting settings, each member logs the conflict and waits. The
  * members do not fail, because one member's mistake must not stop the others. When the misconfigured member restarts
@@ -107,8 +108,14 @@ final class Formation {
     private final Map<String, String> rejections = new TreeMap<>();
 
     /**
-     * The addresses of nodes that belong to a cluster of which this node is or was a member. These nodes need not be
-     * seeds. Their cluster has either removed this node, or still lists this node with a different data directory.
+     * The addresses of the nodes, seeds or not, that remember this node from an existing cluster. A node's address is
+     * added in two cases:
+     *
+     * <ul>
+     *   <li>Its cluster once had this node as a member, but has removed this node.
+     *   <li>Its cluster still has this node as a member, but with a data directory other than the one that this node
+     *       uses now.
+     * </ul>
      */
     private final Set<String> remembering = new TreeSet<>();
 
@@ -206,12 +213,12 @@ final class Formation {
     }
 
     /**
-     * Returns the hello to send to an address. A hello is the message in which this node describes itself. The
-     * description is truthful in two cases:
+     * Returns the hello (this node's description of itself) to send to an address. The hello reveals that this node
+     * stores data only in these two cases:
      *
      * <ul>
      *   <li>This node currently offers to form a new cluster.
-     *   <li>The receiver belongs to a cluster of which this node is or was a member. The receiver needs the true
+     *   <li>The receiver is in a cluster of which this node is or was a member. That cluster needs this node's true
      *       description to learn that this node has a new data directory.
      * </ul>
      *
@@ -302,8 +309,10 @@ final class Formation {
     }
 
     /**
-     * Handles the hello (self-description) of a node outside the seed list that is contacting this node. The hello
-     * matters only if the sender's cluster lists this node as a current or initial member.
+     * Checks whether a node that is contacting this node, and is not a seed, comes from a cluster to which this node
+     * already belongs. The answer is in {@code hello}, the contacting node's description of itself and its cluster. If
+     * that cluster lists this node as a current or initial member, this node tries to return to that cluster instead of
+     * forming a new one.
      */
     private void onCallerHello(PeerAddress caller, Hello hello) {
         if (done) {

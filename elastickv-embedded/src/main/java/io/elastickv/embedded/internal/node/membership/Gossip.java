@@ -85,9 +85,10 @@ public final class Gossip {
         channel.rpc().register(RpcMethods.NODE_STATUS, (from, payload, responder) -> {
             NodeStatus status = NodeStatus.decode(payload);
             if (from.isEmpty()) {
-                // The sender's name ("from") is empty if two running processes use the same node name. This node's
-                // periodic status messages then go to the other of the two processes, and never reach the sender. So
-                // always put this node's status into the response.
+                // Always reply with this node's status if the sender has a duplicate node name, which an empty "from"
+                // indicates. Suppose that process A is known as "n1", and process B starts with the same name. This
+                // node sends its periodic status messages for "n1" only to A. This reply is therefore B's only way to
+                // receive the status.
                 responder.reply(own().encode());
                 return;
             }

@@ -62,10 +62,11 @@ final class Greeting {
      * Records that this node is joining a cluster. From then on, the node's {@link Hello} messages state that the node
      * stores data.
      *
-     * <p>Until a node belongs to a cluster or offers to form one, its hello messages normally pretend that the node
-     * stores no data. This keeps other nodes from forming a cluster with the node. A joining node must stop pretending,
-     * because the nodes that it contacts may still be forming their cluster. If they need the joining node as a member,
-     * they would otherwise keep waiting.
+     * <p>Other nodes can form a cluster with this node only if it says that it stores data. A node normally hides that
+     * fact until it is in a cluster or is ready to form one.
+     *
+     * <p>A joining node must not hide that it stores data. The nodes that it contacts may still be forming their
+     * cluster. If they need the joining node as a member, they would keep waiting for it.
      */
     void joins() {
         joins = true;

@@ -18,10 +18,9 @@ import org.jspecify.annotations.Nullable;
  * Checks whether the surviving members confirm an operator's claim that certain nodes are lost. The node that received
  * the operator's request cannot decide alone, because that node may itself be cut off from the network.
  *
- * <p>To confirm that nodes are lost, each surviving node normally reports the members that it is connected to. A node
- * of an older release (cluster version 2) cannot send that report. For an older node, this class reads the node's
- * status message instead. The message shows whether the node still knows a leader of a Raft group that the claimed loss
- * affects.
+ * <p>To confirm that nodes are lost, this class asks each surviving node which members it is connected to. A survivor
+ * that runs an older release (cluster version 2) cannot answer that question. This class then reads the survivor's
+ * status message instead, to see whether the Raft groups affected by the loss still have a leader.
  *
  * <p>A known leader can disprove the claim that certain nodes are lost. Suppose that a Raft group has no majority
  * without those nodes. If the nodes were really lost, the group could have no leader. So if a surviving node knows a
@@ -94,9 +93,9 @@ final class LossWitnesses {
                 return new Objection(false, "node " + survivor.getKey() + " has not sent its status yet. Try again");
             }
             for (Survivors.Replica replica : survivor.getValue().replicas()) {
-                // Find out whether the node knows a leader of this replica's group. The node's status message lists the
-                // group in two cases: the node is the leader, or the node knows no leader. So if the message does not
-                // list the group, the node is following another leader.
+                // Find out whether the surviving node knows a leader of this replica's group. A node's status message
+                // omits every group in which the node follows a leader. So the node knows a leader if the group is
+                // missing from the message, or if the message says that the node itself leads the group.
                 NodeStatus.Shard listed = status.shards().get(replica.group());
                 if (groups.contains(replica.group()) && (listed == null || listed.leads())) {
                     return new Objection(

@@ -141,8 +141,8 @@ public final class LostMajorities {
             Set<Integer> ids = new TreeSet<>();
             for (Group group : groups) {
                 ids.add(group.id);
-                // The operator has named the lost nodes. A voter also counts as lost if the voter's node is missing
-                // from the local member list. Have the surviving nodes confirm the loss of these additional voters too.
+                // A voter whose node is missing from this node's member list counts as lost, even if the operator did
+                // not name that node. Have the surviving nodes confirm the loss of these nodes too.
                 group.lost.stream()
                         .filter(node -> membership.identities().nodeIdOf(node) == null)
                         .forEach(suspects::add);

@@ -356,8 +356,9 @@ public final class Membership implements Greeting.Members {
         String directoryNow = identities.nodeIdOf(self);
         if (!open.getAsBoolean()
                 || (directory != null && directoryNow != null && !directoryNow.equals(directory.nodeId()))) {
-            // Change nothing. Either the node is not open, or the cluster has replaced this node's data directory with
-            // another directory. The data in a replaced directory may still be needed.
+            // Skip all repairs while the node is not open. Also skip them if the cluster has registered another data
+            // directory for this node than the one in use. Repairs could then delete the replicas in this directory,
+            // although their data may still be needed.
             return;
         }
         if (openSinceNanos == null) {

@@ -37,13 +37,13 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>The new cluster is empty or was founded less than a minute ago.
- *   <li>The cluster that this node originally belonged to is still in use. That cluster counts as in use if it is
- *       serving requests again, or if this node's discovery of peer addresses lists one of its nodes.
+ *   <li>This node's original cluster is still in use. Either of two signs is enough: the original cluster is serving
+ *       requests again, or this node's discovery mechanism returns the address of one of that cluster's nodes.
  * </ul>
  *
- * <p>The old cluster might have been shut down for good, with one of its nodes left running by accident. That leftover
- * node must not make this node leave the newly founded cluster. This node therefore checks first that the old cluster
- * is still in use.
+ * <p>A node returns to its original cluster only if that cluster is still in use, because the new cluster may be
+ * intended. For example, an operator shuts down cluster A for good, wipes one of its nodes, and founds cluster B on
+ * that node. If another node of A was left running by accident, its messages must not make the wiped node abandon B.
  */
 public final class OtherClusters {
 
@@ -105,8 +105,9 @@ public final class OtherClusters {
      *
      * <ul>
      *   <li>This node founded {@code own} with its current data directory.
-     *   <li>{@code other} has a member with this node's name and address, but with a different data directory. If
-     *       {@code anyAddress} is true, the addresses are not compared.
+     *   <li>The cluster {@code other} remembers this node from before it lost its data. In other words, that cluster
+     *       lists a member with this node's name and address, but with a different data directory. If
+     *       {@code anyAddress} is true, the member's address need not match.
      * </ul>
      */
     static boolean isMissed(Hello self, ClusterLayout own, ClusterLayout other, boolean anyAddress) {
@@ -145,8 +146,8 @@ public final class OtherClusters {
      *       {@code stranger}.
      * </ul>
      *
-     * <p>{@code stranger} would drop a message from a member of this node's cluster. This method therefore sends its
-     * request through a temporary channel that belongs to no cluster.
+     * <p>Nodes drop messages from members of other clusters, so this node cannot query a node of another cluster
+     * through its normal channel. This method therefore opens a temporary channel that belongs to no cluster.
      *
      * <p>If {@code stranger} is still in a cluster that this node has abandoned, this method also tells
      * {@code stranger} that the cluster was abandoned.

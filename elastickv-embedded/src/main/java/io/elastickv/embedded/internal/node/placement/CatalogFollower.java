@@ -220,9 +220,10 @@ public final class CatalogFollower implements CatalogMirror.Listener {
                 channel.forgetPeer(node.name());
             }
         }
-        // Detect whether the cluster has removed this node: the node is in the member list that was stored on disk, but
-        // not in the new list. The previous catalog update cannot replace the stored list in this check. If the node
-        // was removed while it was down, no update since the restart lists the node, so the removal would go unnoticed.
+        // Detect whether the cluster has removed this node: the member list from disk contains this node, but the new
+        // list does not. Do not compare with "before", which holds only what this node has received since its start. If
+        // the node was removed while it was down, "before" does not list the node either, and the removal would go
+        // unnoticed.
         Member was = earlier == null ? null : earlier.member(self).orElse(null);
         if (was != null && layout.member(self).isEmpty()) {
             released.accept(after.hasReleased(self, was.since()));

@@ -62,9 +62,10 @@ public final class ClusterActions implements Actions {
      * <p>The request router normally knows a shard's leader. If the router does not know the shard at all, this method
      * asks the shard's replicas instead.
      *
-     * <p>During a merge, the router forgets the source shard as soon as that shard has given away all its slots. The
-     * placement driver, which coordinates the merge, must still reach the source shard afterwards. The driver has to
-     * confirm the merge and make the shard send the data of the last slots.
+     * <p>Near the end of a merge, the shard that is being emptied must stay reachable although it owns no slots. A
+     * shard gives up the ownership of slots first, and may send their data afterwards. The merge's coordinator must
+     * therefore still contact the shard, to confirm the merge and to request the data of the last slots. The request
+     * router cannot help, because it forgets a shard as soon as the shard owns no slots.
      */
     private @Nullable String leader(int shard) {
         ShardRoute route = routes.apply(shard);

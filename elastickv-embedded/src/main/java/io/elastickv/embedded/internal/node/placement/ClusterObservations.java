@@ -151,8 +151,9 @@ final class ClusterObservations implements Observations {
 
     @Override
     public int versionOf(Set<String> nodes) {
-        // Include the versions of connected nodes that store no data. If the cluster version rose above the version
-        // that such a node supports, the node could no longer connect.
+        // Take the minimum of the supported cluster versions over all connected nodes, including nodes that store no
+        // data. The cluster upgrades itself to the returned version, and a node that does not support that version
+        // could no longer connect.
         Map<String, Integer> versions = peers.versions(maxVersion);
         return versions.keySet().containsAll(nodes) ? Collections.min(versions.values()) : ClusterVersion.FIRST;
     }

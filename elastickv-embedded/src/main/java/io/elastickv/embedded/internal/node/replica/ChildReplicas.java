@@ -83,13 +83,15 @@ final class ChildReplicas {
      * Schedules {@code task} to run after the shard {@code parent}, which is being split, has passed its pending Raft
      * entries to the node's log. Must be called on the event loop of {@code parent}.
      *
-     * <p>The order of log writes matters during a split. The task writes a record that says "the split is committed".
-     * That record must come after the parent shard's entries in the log, including the entry that contains the split
-     * command.
+     * <p>During a split, the node's log must receive the Raft entry with the split command before the record that marks
+     * that entry as committed. Otherwise a crash between the two writes would leave a log that marks a missing entry as
+     * committed. {@code task} writes that record, so it must wait until the shard being split has passed its entries to
+     * the log.
      *
-     * <p>The event loop may apply a split's log entry in the middle of an iteration, but passes the entry to the log
-     * only at the end of the iteration. If the "split is committed" record were written immediately, the record could
-     * therefore reach the log before the split's entry.
+     * <p>A split's Raft entry may not be in the local log yet when the split is applied. The event loop can apply a
+     * committed entry from memory in the middle of an iteration, but passes new entries to the log only at the end of
+     * the iteration. A record that is written immediately on applying the split could therefore reach the log before
+     * the split's own entry.
      */
     void afterLogSubmit(int parent, Runnable task) {
         ShardHost host = hosts.get(parent);
@@ -128,8 +130,8 @@ final class ChildReplicas {
                     again.accept(present, handed);
                     return;
                 }
-                // The existing replica does not need the data from the parent shard. The replica either has a state of
-                // its own or will receive a snapshot.
+                // Discard the initial data that the split produced for the new shard. This node already has a replica
+                // of the new shard, and that replica either has its own data or will receive a snapshot.
                 handed.drop();
                 return;
             }

@@ -118,9 +118,10 @@ public final class LocalReplicas {
      * Recovers the replicas in the data directory, but does not start them. Blocks until the states of all replicas
      * have been read.
      *
-     * <p>If the data directory is new to the cluster, this method saves the list of the replicas that {@code layout}
-     * assigns to this node. The caller must save {@code layout} only after this method has returned, because a
-     * directory with a layout but no replica list is rejected.
+     * <p>When a node enters a cluster with a fresh data directory, the caller must save {@code layout} (the description
+     * of the cluster) only after this method has returned. This method first saves the list of the replicas that the
+     * layout assigns to this node. In the opposite order, a crash could leave a layout without a replica list, and the
+     * node would reject that directory at its next start.
      *
      * @param known whether this data directory has been part of the cluster before, and therefore already contained
      *     {@code layout}
@@ -146,9 +147,10 @@ public final class LocalReplicas {
     }
 
     /**
-     * Creates the replicas of {@code shards}. A shard that has split (a parent) is created before the shards that were
-     * split off (the children). The order matters because replaying the parent's log may produce a child's initial
-     * state. The replay may even produce a child that is not yet in this node's replica list.
+     * Creates the replicas of {@code shards}, in the order in which the shards were split from each other. If shard B
+     * was split off from shard A, A is created first, because replaying the split in A's log may supply B's initial
+     * data. The replay can also reveal a shard that is missing from {@code shards}, if the node stopped before it had
+     * recorded the split's result. This method then creates that shard's replica too.
      */
     private List<ShardHost> createAll(Set<Integer> shards) {
         List<ShardHost> made = new ArrayList<>();
@@ -265,9 +267,10 @@ public final class LocalReplicas {
                     "its replica of shard " + origin.parent() + " has not yet split off shard " + shard);
         }
         if (present != null) {
-            // The replica is in the replica list, but has never run. A split should have started it, but this node
-            // installed a later snapshot of the parent shard and so never applied the split. Start the replica empty.
-            // Keeping its member ID is safe, because the replica has never voted or acknowledged an entry.
+            // This node has recorded a replica of the shard, but never started it. The replica should have started when
+            // this node applied the split that created the shard. Instead, the node skipped the split by installing a
+            // later snapshot of the shard that was split. Start the replica empty under its recorded member ID, which
+            // is safe because it has never voted or acknowledged an entry.
             start(factory.create(register.request(shard, null), Math.max(1, hosts.size())), group -> {});
             return present;
         }
@@ -324,8 +327,9 @@ public final class LocalReplicas {
     }
 
     /**
-     * Returns the parent shards whose logs must be replayed to recover failed replicas. Each of these logs contains the
-     * split that recreates a failed replica's initial state.
+     * Returns the shards whose logs must be replayed so that failed replicas of other shards can be rebuilt. For
+     * example, suppose that shard B was split off from shard A, and that B's replica fails with no stored state and no
+     * peer to copy from. Only replaying the split in A's log can recreate B's initial data, so the result contains A.
      */
     private Set<Integer> neededParents() {
         Set<Integer> parents = new TreeSet<>();

@@ -125,7 +125,8 @@ public record NodeParts(
      * new checkpoint from the leader instead.
      *
      * <p>If the leader's last attempt to write a checkpoint failed, a new replica may replay any number of log entries.
-     * A shard can thus be moved off a node whose disk is too full to write a checkpoint for the new replica.
+     * The replica then needs no new checkpoint to catch up. A shard can thus be moved off a node whose disk is too full
+     * for another checkpoint.
      */
     private static long replayLimit(ShardStateMachine machine, ShardCheckpoints own) {
         return own.lastWriteFailed()

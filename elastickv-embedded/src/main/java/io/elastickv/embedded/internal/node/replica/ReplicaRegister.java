@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaRegister {
 
     /**
-     * A configuration version that is higher than the version in any {@link ReplicaKey}. Passing it to {@link #remove}
-     * prevents this node from ever having a replica of the shard again.
+     * The version to pass to {@link #remove} so that this node can never have a replica of the shard again. After a
+     * removal, a new replica of the shard needs a {@link ReplicaKey#version} above the version that was passed. No
+     * replica can have a version above this constant.
      */
     static final long FOR_GOOD = 999_999_999_999_999_999L;
 
@@ -129,9 +130,9 @@ final class ReplicaRegister {
     }
 
     /**
-     * Durably gives the local replica of {@code shard} a new identity in its Raft group, and returns the new member ID.
-     * The identity is a {@link ReplicaKey} made of this data directory's ID and {@code version}. The {@code version} is
-     * the version of the first Raft configuration that contains the new identity.
+     * Durably gives the local replica of {@code shard} a new Raft member ID, and returns that ID. The ID is built from
+     * a {@link ReplicaKey}, which combines this data directory's ID with {@code version}. For {@code version}, pass the
+     * number of the Raft configuration that the caller will write next to make the new ID a member.
      */
     String rename(int shard, long version) {
         ReplicaKey key = ReplicaKey.added(directory.nodeId(), version);
@@ -209,9 +210,10 @@ final class ReplicaRegister {
     ShardFactory.Request request(int shard, SplitOffs.@Nullable Handed handed) {
         SplitOrigin origin = origin(shard);
         String member = MemberId.of(self, Objects.requireNonNull(key(shard)).text());
-        // A replica of a split-off shard may act as an initial member only if it has the shard's data. Otherwise the
-        // initial members could elect a leader without the data. So a replica that never received the data from the
-        // parent shard starts with an empty configuration, in which it is not a member.
+        // Choose the Raft configuration with which the replica starts. If a split created the shard, the shard's
+        // initial data is not in its own log, but comes from the shard that was split. A replica that never received
+        // that data must not start as a voter, or it could be elected leader without the data. Such a replica starts
+        // with a configuration that has no members.
         boolean begun =
                 !origin.isSplitOff() || handed != null || log.group(shard).firstIndex() > 1;
         boolean initial = begun && origin.members().contains(member);

@@ -22,9 +22,10 @@ import org.slf4j.LoggerFactory;
  * Enforces {@link SessionLimits#DEFAULTS} on the shards that this node leads, and expires idle client sessions even if
  * there are no writes. Thread-safe.
  *
- * <p>Client sessions are replicated state, so every change goes through the shard's log. A single command both sets the
- * session limits and expires idle sessions. This class first proposes the command as soon as all members support it.
- * Afterwards, it proposes the command whenever sessions have become idle.
+ * <p>Client sessions are replicated state, so this class changes them only by proposing a command to the shard's log.
+ * The command sets the limits on sessions (such as their number and idle time), and closes the sessions that have been
+ * idle for too long. Once all cluster members support the command, this class proposes it in two cases: the shard does
+ * not have the default limits yet, or a session has been idle for too long.
  *
  * <p>This class also cleans up after a merge that has stopped partway. It proposes a log entry that deletes the data
  * that the merge has already copied to the shard.

@@ -124,9 +124,10 @@ public final class ShardFactory {
         boolean made = false;
         try {
             if (handed != null) {
-                // Record in the log that the split is committed, before the new shard writes anything. After a restart,
-                // the parent shard replays only the entries that are known to be committed. Without the record, the
-                // node could find data of the new shard but not replay the split that created the shard.
+                // This replica belongs to a shard B that was just split off from a shard A. Before B writes anything,
+                // record in the node's log that A's split entry is committed. After a restart, A replays only the
+                // entries that are known to be committed. Without the record, the node could find B's writes but not
+                // replay the split that gives B its initial data.
                 log.submit(committed(handed));
             }
             CheckpointDirectory kept =

@@ -118,7 +118,7 @@ public final class ShardMembers {
      * directories. Returns a message that explains the problem, or null if the group does not have this problem.
      *
      * @param unheard the nodes whose current status this node does not know. These nodes may hold newer replicas of the
-     *     Raft group, so the data may still exist. The returned message therefore advises restoring a backup only if
+     *     Raft group, so the returned message advises starting them. The message advises restoring a backup only if
      *     this set is empty
      */
     public static @Nullable String trouble(Configuration configuration, Identities identities, Set<String> unheard) {

@@ -163,13 +163,14 @@ public final class ShardRecovery {
      * Appends the configuration {@code alone}, which makes the local replica the only member of its group. All entries
      * in the local log become committed when the replica becomes the leader.
      *
-     * <p>The configuration {@code alone} must list this replica under a new member ID, so that the group's former
-     * members never accept a message from it again. Those members do not know that they have been removed, and would
-     * still accept messages from the old ID.
+     * <p>When a replica continues as the only member of its group, the new configuration must list the replica under a
+     * new member ID. The other members are dropped without being told, so if they come back, they still treat the
+     * replica's old ID as a member. The new ID is unknown to them, so they never accept the replica's messages again.
      *
-     * <p>Continuing alone can lose data, because the other members may have committed entries that this replica never
-     * received. This method therefore marks the replica's log as possibly incomplete. When the replica first becomes
-     * the leader, it sees the mark and appends an entry that records the data loss.
+     * <p>Making one replica the only member of its group can lose data, because the other members may have committed
+     * entries that this replica never received. To make the possible loss visible, this method stores a flag that says
+     * that entries may be missing. When the replica first becomes the leader, it finds the flag and appends a log entry
+     * that records the data loss.
      */
     static void continueAlone(int group, NodeLog log, Configuration alone) {
         GroupLog present = log.group(group);
@@ -312,10 +313,10 @@ public final class ShardRecovery {
                 return knownAt(before, manifests, initial);
             }
         }
-        // The members at the start of the log are unknown, because no checkpoint was taken at that index. The members
-        // from the loaded checkpoint, which is newer, are a safe substitute. Raft would need the older members only if
-        // it rolled the log back past that checkpoint. That never happens, because a checkpoint covers only committed
-        // entries.
+        // The group's members at the start of the log are unknown, so use the members from the loaded checkpoint, which
+        // is newer. For example, the log may start after entry 100, while the checkpoint covers the entries up to 150.
+        // Raft would need the older members only if it rolled the log back to before entry 150. That never happens,
+        // because a checkpoint covers only committed entries.
         return loaded == null ? Configuration.EMPTY : knownAt(loaded.index(), manifests, initial);
     }
 
@@ -324,9 +325,9 @@ public final class ShardRecovery {
      * method uses the newest earlier checkpoint that lists members. If no such checkpoint exists, the result is
      * {@code initial}.
      *
-     * <p>A checkpoint lists no members if it was fetched from a replica that did not know them. Such a replica cannot
-     * have applied a membership change, because every change lists all members. The members from an earlier checkpoint
-     * are therefore still valid.
+     * <p>A checkpoint lists no members if it was fetched from a replica that did not know the members. That replica
+     * cannot have applied any membership change, because every change contains the full member list. So the membership
+     * has not changed, and the list in an earlier checkpoint is still valid.
      */
     private static Configuration knownAt(long index, List<CheckpointManifest> newestFirst, Configuration initial) {
         for (CheckpointManifest manifest : newestFirst) {

@@ -375,8 +375,9 @@ public final class CatalogState {
      * <p>An orphaned Raft group arises in one of two ways. Either its shard was merged into another shard, or the group
      * was created by a split that the metadata records as rolled back.
      *
-     * <p>A Raft group whose id was allocated after this revision of the metadata was written never counts as an orphan
-     * (a leftover group). This revision is simply too old to list the group.
+     * <p>A Raft group that is newer than this copy of the cluster's metadata is never reported as an orphan (a leftover
+     * group). For example, if this copy says that the next new shard will get id 12, groups 12 and higher are unlisted
+     * only because the copy is out of date.
      */
     public Set<Integer> orphans(Set<Integer> groups) {
         Set<Integer> orphans = new TreeSet<>(groups);
@@ -394,9 +395,9 @@ public final class CatalogState {
             busy.addAll(operation.operation().groups());
             if (operation.operation() instanceof Operation.SplitShard split) {
                 busy.add(operation.at().child());
-                // The last step of a split transfers the leadership of the new shard, so the new shard must count as
-                // busy until the split has ended. A shard is recognized as the new shard if all its slots lie in the
-                // range that was to be split off.
+                // Count the shard that now owns the requested slots as busy too, because the split's last step
+                // transfers that shard's leadership. That shard is usually the new shard, but can be the original
+                // shard.
                 for (CatalogShard shard : shards.values()) {
                     if (split.childSlots().contains(shard.slots())) {
                         busy.add(shard.id());

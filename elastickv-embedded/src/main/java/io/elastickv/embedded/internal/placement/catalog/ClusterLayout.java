@@ -33,9 +33,10 @@ import org.jspecify.annotations.Nullable;
  * original directory, and adds a {@link DirectoryReplacement} record for the new directory. Replacement records are
  * never removed. Two nodes can therefore merge their copies of the layout by taking the union of the records.
  *
- * <p>Two nodes can merge their copies of the cluster layout without consensus, because the layout does not decide which
- * replicas vote. Only a Raft group's own configuration decides that. For example, a merged layout may list a member's
- * new data directory. A replica in that directory still cannot vote until its group has added the replica.
+ * <p>Nodes can update their copies of the cluster layout from each other without consensus, because the layout does not
+ * decide which replicas vote. Only each Raft group's own configuration decides that. For example, suppose that member A
+ * loses its disk and returns with an empty data directory. Even if every copy of the layout lists the new directory, A
+ * cannot vote in a group until that group has added A's new replica.
  *
  * <p>Files and messages contain the layout as text in one of three formats:
  *

@@ -22,9 +22,9 @@ public enum Phase {
      * The last step of a split: transfers the leadership of the shard that now owns exactly the requested slots to the
      * operation's target node.
      *
-     * <p>The shard that ends up with the requested slots is usually the new shard, but can be the original shard. A
-     * split always leaves the lowest slots in the original shard. For example, to separate slots 0-9 from a shard with
-     * slots 0-99, the split moves slots 10-99 to the new shard.
+     * <p>A split is asked to separate a range of slots from a shard. That range usually becomes the new shard, but not
+     * if it includes the shard's lowest slot, because the lowest slots always stay in the original shard. For example,
+     * to separate slots 0-9 from a shard with slots 0-99, the split moves slots 10-99 to the new shard.
      */
     HAND_OVER(6),
     /**

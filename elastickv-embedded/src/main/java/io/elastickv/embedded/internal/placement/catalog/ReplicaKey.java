@@ -11,13 +11,15 @@ import java.util.regex.Pattern;
  * the text is just the {@code directory} field. For a replica that was added later, the text is {@code directory + "."
  * + version}.
  *
- * <p>A Raft group numbers its membership configurations in increasing order. A replica's {@code version} acts as a
- * deadline: a replica with version 7 must join the group by configuration 7. Once configuration 7 or later is committed
- * without that replica, the replica is known to be out of the group permanently.
+ * <p>A key's {@code version} lets a node tell whether its replica can still join the Raft group. A group numbers its
+ * successive member lists (configurations) in increasing order. If the current configuration is number 6, a new replica
+ * gets version 7, and only configuration 7 may add that replica. So if configuration 7 or a later one is committed and
+ * does not contain the replica, the replica will never be a member.
  *
  * @param directory the first eight digits of the identity of the data directory that holds the replica
- * @param version the number of the Raft configuration that is meant to add this replica to its group, or 0 for a
- *     replica that has existed since the cluster was formed
+ * @param version the sequence number that the group's Raft configuration will have once it adds this replica, for
+ *     example 7 for a replica that is created while configuration 6 is in effect. The value is 0 for a replica that has
+ *     existed since the cluster was formed
  */
 public record ReplicaKey(String directory, long version) {
 

@@ -80,9 +80,9 @@ public interface Actions {
      * Makes {@code shard} take over the slots in {@code piece} and their data, as one step of a merge. The shard
      * {@code from} has already stopped serving these slots.
      *
-     * <p>Every shard has an epoch, which is the version number of its set of slots. The parameter {@code epoch} is the
-     * epoch that the shard {@code from} got when it stopped serving the slots. This request sets the epoch of the
-     * receiving {@code shard} to the same value.
+     * <p>Both shards use the same epoch (the version number of a shard's set of slots) for one handover of slots. For
+     * example, if the giving shard {@code from} changed to epoch 8 when it stopped serving the slots, pass 8 as
+     * {@code epoch}. The receiving {@code shard} then changes to epoch 8 when it takes the slots over.
      */
     Answer absorb(int shard, int from, long epoch, SlotRange piece);
 
@@ -98,12 +98,12 @@ public interface Actions {
      * epoch, which is the version number of its set of slots. The delayed request is valid only while the epoch is
      * {@code expectedEpoch}. This method changes the epoch to {@code epoch}, so the shard ignores the delayed request.
      *
-     * <p>The answer "done" does not prove that this call cancelled the delayed {@code split} or {@code give} request.
-     * That request may have taken effect first, which also changes the shard's epoch (the version number of its set of
-     * slots). "Done" means only that the epoch is no longer {@code expectedEpoch}.
+     * <p>The answer "done" does not prove that the delayed {@code split} or {@code give} request was cancelled. "Done"
+     * means only that the shard's epoch (the version number of its set of slots) is no longer {@code expectedEpoch}.
+     * The delayed request may have arrived first and changed the epoch itself.
      *
-     * @param epoch the new epoch (version number of the set of slots) that the shard gets if this call arrives before
-     *     the delayed request; the shard keeps its slots
+     * @param epoch the shard's new epoch (the version number of its set of slots). The shard gets this epoch only if
+     *     this call arrives before the {@code split} or {@code give} request that it cancels. The shard keeps its slots
      */
     Answer fence(int shard, long expectedEpoch, long epoch);
 

@@ -23,8 +23,8 @@ final class Attempt {
      * Creates the state for a step that this driver is about to try for the first time.
      *
      * @param number the step's number
-     * @param fresh true if the step is certain to be new. False if a placement driver on another node may have tried
-     *     the step before, in which case that driver's request may still take effect.
+     * @param fresh true if no node can have tried this step of the operation yet. Pass false if another node may have
+     *     been coordinating the operation earlier, because a request that it sent for this step may still take effect.
      */
     Attempt(int number, boolean fresh, long now) {
         this.number = number;

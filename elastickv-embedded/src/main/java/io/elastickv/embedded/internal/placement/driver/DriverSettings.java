@@ -13,9 +13,10 @@ import io.elastickv.embedded.internal.placement.plan.PlanSettings;
  *     wait, no other operation can use the affected shards.
  * @param transferMillis the time without progress after which a leadership transfer is aborted; a transfer either
  *     succeeds within about a second or not at all
- * @param settleMillis how long an unanswered request to add or remove a replica is assumed to remain in flight. The
- *     placement driver waits this long before it records the operation as rolled back. Splits and merges need no such
- *     wait, because {@link Actions#fence} makes the shard ignore their delayed requests.
+ * @param settleMillis how long a request to add or remove a replica may still take effect if it got no answer. Before
+ *     an aborted replica change is recorded as undone, this time must pass, so that a late request cannot make the
+ *     change after all. Splits and merges need no such wait, because their late requests can be cancelled on the shard
+ *     (see {@link Actions#fence}).
  * @param orphanSearchMillis the interval between searches for groups that are not in the catalog
  * @param passes the maximum number of consecutive steps that an operation executes before the driver turns to other
  *     work

@@ -117,9 +117,9 @@ final class MergeSteps implements Steps {
         }
         Ownership.Given given = owned.given();
         if (given != null && given.epoch() <= right.epoch()) {
-            // In an earlier merge that was aborted, the source shard gave up some slots but did not delete their data.
-            // The cluster's metadata shows that another shard now owns those slots, so the leftover data can be
-            // deleted.
+            // The source shard still stores the data of slots that it handed over in an earlier merge. That merge moved
+            // those slots successfully, but was aborted before it deleted the old copy. The cluster's metadata already
+            // lists another shard as their owner, so delete the copy now.
             attempt.recordAnswer(context.actions().drop(right.id(), given.epoch()), context.now());
             return StepResult.STAY;
         }
@@ -208,9 +208,9 @@ final class MergeSteps implements Steps {
     /**
      * Returns whether the target shard of the merge, {@code left}, already owns the slots in {@code piece}.
      *
-     * <p>If the response to {@link Actions#absorb} was lost, the merge uses this method to find out whether the slots
-     * have moved. Repeating the {@code absorb} request does not always work, because the request goes to the shard that
-     * gives up the slots. That shard cannot be reached after its last slots have moved.
+     * <p>If the response to {@link Actions#absorb} was lost, a merge uses this method to find out whether the slots
+     * have moved. Repeating the request does not always work, because the request goes to the shard that gives up the
+     * slots. Once that shard's last slots have moved, the shard may no longer be reachable.
      */
     private static boolean hasAbsorbed(CatalogShard left, long epoch, SlotRange piece, DriverContext context) {
         Ownership owned = context.actions().ownership(left.id());

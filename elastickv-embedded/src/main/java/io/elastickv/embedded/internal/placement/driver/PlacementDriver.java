@@ -121,8 +121,9 @@ public final class PlacementDriver {
         int common = observations.versionOf(state.nodes().keySet());
         if (common > settings.version() && !settings.upgradeHeld()) {
             commit(state.edit().put(settings.withVersion(common)).toDelta(now));
-            // Do not report the step up from the first cluster version. Every new cluster takes this step
-            // automatically, so the step is not a real upgrade.
+            // Report the new cluster version only if the old version was above 1. Every new cluster starts at version 1
+            // and raises the version automatically right away, so a change from version 1 is normally not a real
+            // upgrade.
             if (settings.version() > ClusterVersion.FIRST) {
                 events.decided(ClusterVersion.describe(common) + " is active");
             }
@@ -267,9 +268,13 @@ public final class PlacementDriver {
     }
 
     /**
-     * Returns whether the operation counts as recently finished. An operation counts if it finished within the last ten
-     * minutes. An older operation also counts if it finished after this driver took over from the previous driver. The
-     * result is correct even if the previous driver's clock was wrong.
+     * Returns whether the operation finished recently. The result is true in two cases:
+     *
+     * <ul>
+     *   <li>The operation finished under this placement driver, however long ago.
+     *   <li>The operation finished under an earlier driver, less than ten minutes ago. The earlier driver's timestamps
+     *       are first translated to this driver's clock, so it does not matter if the earlier clock was wrong.
+     * </ul>
      */
     public boolean hasJustEnded(PastOperation operation, long now) {
         return period.hasJustEnded(operation, now);

@@ -12,9 +12,10 @@ import java.util.Map;
 /**
  * Corrects the observed replicas of shards whose replicas have just been changed.
  *
- * <p>A shard's leader reports that a move is complete directly to the placement driver. The shard's new list of
- * replicas reaches the driver separately, and may arrive later. With the old list, the planner would see four replicas
- * instead of three, and would remove a replica that the shard needs.
+ * <p>The planner's list of a shard's replicas can be out of date just after a replica has moved, because the news that
+ * the move is complete may arrive before the new list. For example, a move from node A to node D first adds D to the
+ * replicas A, B and C, and then removes A. If the planner still saw A, B, C and D, it would find one replica too many,
+ * and could remove one of the three that really remain.
  *
  * <p>From cluster version 3 on, the shard's leader refuses such a removal. The correction then only avoids operations
  * that would fail, and that would keep the planner away from the shard for a while.

@@ -108,9 +108,10 @@ final class ReplicaSteps implements Steps {
         String why = operation.at().note();
         return switch (answer.state()) {
             case DONE -> {
-                // The new replica is absent, but a delayed request to add it may still take effect. Such a request is
-                // assumed to arrive within settleMillis. Undoing the addition is therefore complete only when the
-                // replica has stayed absent for settleMillis.
+                // This step rolls back an attempt to add a replica, and the replica is now not in the group. However,
+                // an earlier request to add it may still be in flight, and could bring the replica back. Requests are
+                // assumed to arrive within the setting settleMillis, so wait that long before declaring the rollback
+                // complete.
                 yield attempt.hasSettled(context)
                                 && context.now() - context.period().seenSince(operation)
                                         >= context.settings().settleMillis()

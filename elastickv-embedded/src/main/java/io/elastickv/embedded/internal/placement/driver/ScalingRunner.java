@@ -72,8 +72,9 @@ public final class ScalingRunner {
     /**
      * Evaluates the policy and executes the decision. Call this method about once per second.
      *
-     * @param lately tests whether an operation finished recently. This method notifies the application only of recent
-     *     node removals. Older removals were already reported by the node that led the metadata's Raft group earlier.
+     * @param lately tests whether an operation finished recently. This method notifies the application when a node has
+     *     been removed from the cluster, but only if the removal is recent. Older removals were already reported by an
+     *     earlier leader of the Raft group that stores the cluster's metadata.
      * @param opsPerSecond the load by node name, for the nodes that have reported it recently
      * @throws CatalogException if a node could not be marked as draining; a later call tries again
      */

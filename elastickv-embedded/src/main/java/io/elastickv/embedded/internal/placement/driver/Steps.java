@@ -54,9 +54,10 @@ public interface Steps {
     }
 
     /**
-     * Checks whether {@link #fence} has cancelled a pending split or merge step on the shard. Cancelling changes the
-     * shard's epoch (a version number) but not its slots. So the step was cancelled if the shard reports the same slots
-     * as its stored record, but a different epoch.
+     * Checks whether a split or merge step on the shard was cancelled (see {@link #fence}). The method compares
+     * {@code shard}, which is the shard's entry in the cluster's metadata, with {@code owned}, which is what the shard
+     * itself reports. An executed step changes both the shard's slots and its epoch (a version number), but a
+     * cancellation changes only the epoch. So the same slots with a different epoch mean that the step was cancelled.
      *
      * <p>If the step was cancelled, the result is a copy of the shard's record with the reported epoch. If not, the
      * result is null.

@@ -5,10 +5,13 @@ import java.util.Collection;
 /**
  * Removes measurement noise from the time that shards spend applying writes.
  *
- * <p>The measured time per write differs among shards even if their writes are alike. The time depends on the batch
- * size, on the processor caches, and on whether the JVM has compiled the code yet. These differences change when a
- * shard moves, so a planner that trusted them would keep moving shards. A shard is therefore charged the cluster's mean
- * time per write, unless its own time differs from that mean by more than {@link #NOISE_FACTOR}.
+ * <p>Shards with identical writes still measure different times per write, because of batch sizes, processor caches and
+ * JIT compilation. This noise changes whenever a shard moves to another node. A planner that balanced the raw times
+ * would therefore keep moving shards.
+ *
+ * <p>If a shard's time per write is within {@link #NOISE_FACTOR} of the cluster's mean, this class uses the mean
+ * instead. A time outside that range is moved toward the mean by that factor. For example, with a factor of 1.3 and a
+ * mean of 10 microseconds, 12 becomes 10, and 26 becomes 20.
  */
 final class ApplyCosts {
 

@@ -92,9 +92,9 @@ public final class LoadTable {
         Received before = byNode.get(report.node());
         boolean overtaken = before != null
                 && report.wallMillis() < before.report.wallMillis()
-                // If the stored report has expired (after SILENT_MILLIS), accept the new report even if its timestamp
-                // is older. No report takes that long to arrive, so the older timestamp means that the sender's clock
-                // was set back.
+                // A report with an older timestamp than the stored report was normally delayed in transit, and is
+                // ignored. But no report is delayed for as long as SILENT_MILLIS. If the stored report arrived that
+                // long ago, the sender's clock must have been set back, so accept the new report.
                 && nowMillis - before.atMillis < SILENT_MILLIS;
         if (!overtaken) {
             if (before != null) {

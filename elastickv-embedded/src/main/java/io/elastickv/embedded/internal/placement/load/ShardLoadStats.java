@@ -78,8 +78,9 @@ public record ShardLoadStats(
             bytes += reading.readBytesPerSecond();
             SlotLoads here = SlotLoads.of(reading.slots(), reading.slotReads());
             if (each.node().equals(first.node()) && reading.slots().length > 0) {
-                // A leader deliberately reports no loads per slot until it has identified its hot keys. Until then,
-                // leave out the write rates per slot here as well.
+                // If the leader reports no per-slot rates, leave out the per-slot write rates too, even if another
+                // replica has measured them. The leader omits its rates on purpose while it finds out which keys make a
+                // slot busy. Without the rates, the planner waits for that result before it splits the shard.
                 here = here.plus(SlotLoads.of(writes.slots(), writes.slotWrites()));
             }
             slots = slots.plus(here);

@@ -36,9 +36,10 @@ final class Trends {
     /**
      * A stopped load counts as resumed once the latest measured rate reaches this fraction of the moving average.
      *
-     * <p>The threshold must be above 0.5, or a shard without load could wrongly count as resumed. A report can contain
-     * a moving average that is half a second old, and has therefore fallen less than expected. The rate computed from
-     * such a report can be half of the average although the shard is idle.
+     * <p>The threshold must be above 0.5, or an idle shard could look as if its load had resumed. This class takes an
+     * average that falls more slowly than expected as a sign of new requests. But a reported average can be half a
+     * second old, and has then fallen less than expected too. That error alone can look like a request rate of half the
+     * average.
      */
     private static final double RESUMED_FROM = 0.75;
 
@@ -49,8 +50,9 @@ final class Trends {
     private static final double STARTED_ABOVE = 2.5;
 
     /**
-     * The minimum fraction of a shard's operations that the leader must serve for its measurements to represent the
-     * shard. Below this fraction, changes in the leader's rate are ignored.
+     * The minimum fraction of a shard's operations that its leader must serve before this class reports that the
+     * shard's load has started or stopped. Such changes are detected only from the leader's request rate. If followers
+     * serve nearly all operations, that rate says little about the shard, so the load is treated as steady.
      */
     private static final double LEAST_SHARE_OF_LEADER = 0.15;
 

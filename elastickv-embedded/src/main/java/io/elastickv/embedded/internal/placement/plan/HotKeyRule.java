@@ -26,8 +26,9 @@ final class HotKeyRule {
 
     void apply() {
         for (int s = 0; s < shards.size; s++) {
-            // A new placement driver has no load reports at first. Do not mistake a missing report for a low load. That
-            // mistake would end the relief of the shard's hot keys (spreading their reads and limiting their writes).
+            // Check whether the shard's hot keys still need their special handling (reads spread over the replicas,
+            // writes rate-limited), but only if the shard's load has been reported. A node that has just taken over the
+            // planning has no reports yet. The shard would look idle, and the special handling would end too early.
             if (shards.hasLoadReport[s] && !shards.state(s).relieved().isEmpty()) {
                 endRelief(s);
             }

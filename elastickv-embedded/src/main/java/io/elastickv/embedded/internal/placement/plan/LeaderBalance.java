@@ -20,9 +20,9 @@ import java.util.List;
  * <p>In an idle cluster, there is no load to balance. The rule then evens out the number of shards that each node
  * leads.
  *
- * <p>If the cluster has load but no node needs to give load away (see {@link Shortage}), the second stage does not even
- * out the load from leading shards. That stage then only transfers leaderships to nodes that are the leader for far
- * fewer slots than average, such as new nodes.
+ * <p>If the cluster has load but no node needs to shed any (see {@link Shortage}), the second stage of this rule
+ * compares slots instead of load. For each node, the rule counts the slots in the shards that the node leads. Only
+ * nodes that are far below the average count, such as new nodes, then receive leaderships.
  *
  * <p>Leaderships cannot move in a cycle while the shards' loads are constant. A transfer is planned only if both nodes
  * end up with clearly less load than the busier node had before. Every transfer therefore lowers the sum of the squares
@@ -59,9 +59,10 @@ final class LeaderBalance {
      *
      * @param gain the minimum improvement that a leadership transfer must bring. The improvement is the drop in the
      *     maximum of the two nodes' values.
-     * @param gainPart the minimum improvement relative to the size of the transfer. For example, with 0.5, transferring
-     *     a shard with a load of 10 must lower the higher of the two nodes' loads by at least 5. A transfer must
-     *     satisfy both this minimum and {@code gain}.
+     * @param gainPart the fraction of the moved load by which a leadership transfer must lower the maximum of the two
+     *     nodes' loads. For example, with 0.5, moving a load of 10 must lower that maximum by at least 5. Node loads of
+     *     60 and 40 qualify (they become 50 and 50), but 52 and 40 do not (42 and 50). The fixed minimum {@code gain}
+     *     applies as well.
      */
     private record Measure(
             double[] ofNode, double[] ofShard, double mean, double gain, double gainPart, Kind kind, String unit) {}
@@ -171,10 +172,10 @@ final class LeaderBalance {
     }
 
     /**
-     * Returns how much a shard must contribute to {@code measure}, in that measure's unit, to justify moving the
-     * shard's leadership off the node. The threshold is a quarter of the average contribution of the shards that the
-     * node leads. Moving the leadership of a shard below the threshold would reroute clients without noticeably
-     * changing the load.
+     * Returns the minimum load that a shard must have for its leadership to be worth moving off the node. The minimum
+     * is a quarter of the average over the shards that the node leads, for example 5 if their average load is 20.
+     * Moving a lighter shard would reroute clients without noticeably relieving the node. If {@code measure} counts
+     * leaders or slots instead of load, the result is in that unit.
      */
     private double worthwhile(Measure measure, int node) {
         double sum = 0;

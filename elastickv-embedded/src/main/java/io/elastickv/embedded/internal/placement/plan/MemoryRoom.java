@@ -29,9 +29,8 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
     private static final long PAGE_BYTES = 4096;
     private static final long MAX_SPARSE_BYTES = 3 << 20;
 
-    // A node needs temporary memory for buffers and garbage while it receives a replica. The estimate of that memory is
-    // at most memoryLimit / TRANSFER_DIVISOR. The cap grows with the limit, because a node with a larger heap uses more
-    // temporary memory.
+    // While a node receives a replica, it needs extra memory for buffers and garbage. A node with a larger heap uses
+    // more of this extra memory, so the planner allows for up to 1/32 of the node's memory limit.
     private static final long TRANSFER_DIVISOR = 32;
     private static final long MAX_TRANSFER_BYTES = 64 << 20;
 
@@ -46,12 +45,14 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
         /** The replica may fill the node up to its limit. Used for repairs and for moves that an operator requests. */
         NONE(0),
         /**
-         * The estimated memory use may exceed the node's limit by 8 %. Used when a node has lost its data and gets one
-         * of its former replicas back.
+         * The new replica is accepted even if the node's estimated memory use would then exceed the node's limit by up
+         * to 8 %. Used when a node that has lost its data gets one of its former replicas back, because the estimate is
+         * pessimistic and the replica did fit before.
          *
-         * <p>The memory estimate for a replica exceeds the replica's real size and includes temporary memory for
-         * copying. If a full node loses its data, its former replicas therefore seem too large to fit again. Allowing 8
-         * % over the node's memory limit lets the node get all of them back.
+         * <p>The extra 8 % lets a nearly full node get all its replicas back after losing its data. The memory estimate
+         * for a replica is above the real size, and includes temporary memory for copying. For example, replicas that
+         * really used 98 % of the node's memory limit might be estimated at 104 %. With a strict limit, the last of
+         * them would be refused.
          */
         OVERDRAFT(-0.08);
 

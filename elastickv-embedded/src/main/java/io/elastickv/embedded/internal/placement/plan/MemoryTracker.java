@@ -19,8 +19,9 @@ final class MemoryTracker {
      * A merge moves data in chunks, and the planner assumes that a chunk has at most {@code heapLimit / CHUNK_DIVISOR}
      * bytes. The heap limit is the heap usage at which a node refuses writes.
      *
-     * <p>A chunk of a merge can be larger than the planner assumes, but only if the chunk consists of one large slot.
-     * The planner ignores this case. Instead, the merge itself checks that such a chunk fits into memory.
+     * <p>A merge never divides a slot, so a single very large slot can make the merge move more data at once than this
+     * limit allows. The planner does not budget memory for that case. Instead, the merge itself checks that the
+     * receiving nodes have enough memory for the slot.
      */
     private static final int CHUNK_DIVISOR = 8;
 

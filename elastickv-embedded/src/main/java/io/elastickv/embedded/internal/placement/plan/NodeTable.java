@@ -16,9 +16,9 @@ final class NodeTable {
     static final int UNKNOWN = -1;
 
     /**
-     * After a node has failed to take a new replica, the planner prefers other nodes for a period. The period is this
-     * constant times {@link PlanSettings.Cooldowns#failureMillis}, the pause between two attempts. The period spans
-     * several attempts so that the planner gets to try the other nodes.
+     * How long the planner prefers other nodes after a node has failed to take a new replica, in multiples of the retry
+     * delay {@link PlanSettings.Cooldowns#failureMillis}. If the preference lasted for only one retry delay, it would
+     * be over by the next attempt, and the planner could choose the same node again and again.
      */
     private static final int DOUBTFUL_COOLDOWNS = 12;
 
@@ -173,8 +173,9 @@ final class NodeTable {
     /**
      * Returns the value that each active node would have if the metric were shared evenly among the active nodes.
      *
-     * <p>The total includes draining and temporarily unreachable nodes, because the active nodes will eventually have
-     * to take over from those nodes. The total excludes permanently lost nodes.
+     * <p>The result is the sum of the metric over all nodes that are not permanently lost, divided by the number of
+     * active nodes. The sum includes nodes that are draining or temporarily unreachable, because the active nodes will
+     * eventually have to take over their work.
      */
     double mean(double[] metric) {
         double sum = 0;

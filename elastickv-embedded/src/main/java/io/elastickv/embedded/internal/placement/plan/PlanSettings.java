@@ -109,16 +109,18 @@ public record PlanSettings(
      *     {@code start} provides hysteresis
      * @param gain the minimum improvement that an operation between two nodes must bring. The improvement is the drop
      *     in the maximum of the two nodes' loads.
-     * @param leaderStart the equivalent of {@code start} for the load that results from leading shards. Balancing this
-     *     load only transfers leaderships and moves no data. It may therefore start at a smaller imbalance, so the
-     *     value is closer to 1 than {@code start}.
+     * @param leaderStart the multiple of the mean at which the planner starts to balance the work that nodes do as
+     *     shard leaders. For example, with 1.08, balancing starts when a node is 8 % above the mean. The value is lower
+     *     than {@code start}, the threshold for a node's total load, because a leadership transfer moves no data and so
+     *     pays off at a smaller imbalance.
      * @param leaderStop the equivalent of {@code stop} for the load that results from leading shards
      * @param scarce the utilization threshold at which a node starts to count as short of capacity. At this
      *     utilization, a request waits in the queue several times as long as it takes to process. The wait grows
      *     quickly with more load.
-     * @param room the highest utilization at which a node may take load from an overloaded node. A node is overloaded
-     *     once its utilization reaches {@code scarce}. Nodes on the same machine measure almost the same utilization,
-     *     and must not shift load to each other. {@code room} is therefore well below {@code scarce}.
+     * @param room the highest utilization at which a node may take load from an overloaded node. The value is well
+     *     below the overload threshold {@code scarce} (by default 0.6 versus 0.8), so that nodes on the same machine do
+     *     not pass load to each other. Such nodes measure almost the same utilization. Without the gap, a node at 0.81
+     *     could pass load to its neighbor at 0.79, which would not help.
      */
     public record Balance(
             double start, double stop, double gain, double leaderStart, double leaderStop, double scarce, double room) {

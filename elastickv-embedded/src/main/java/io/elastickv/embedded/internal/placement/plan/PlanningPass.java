@@ -186,8 +186,9 @@ final class PlanningPass {
 
     /**
      * Returns whether the node can take the additional load {@code cost} without exceeding the mean load of all nodes.
-     * The planner uses this check while no node is short of CPU capacity. If a node were pushed above the mean, it
-     * would have to give the load away again as soon as capacity became short.
+     * The planner applies this limit when it evens out the numbers of slots or replicas in a cluster with enough CPU
+     * capacity. The limit avoids moves that would have to be undone later: if traffic grows and CPU becomes scarce, the
+     * planner takes load off the nodes above the mean.
      */
     boolean bears(int node, double cost) {
         return nodes.load[node] + cost <= meanLoad;
@@ -201,8 +202,9 @@ final class PlanningPass {
      * work as a replica. A transfer that evens out only the leader work can make the total loads uneven, and the
      * planner would then immediately reverse the transfer.
      *
-     * <p>The result is always false if either node has run out of CPU capacity. A leadership transfer costs throughput
-     * on such a node, so the decision is left to {@link SpreadRule}, which handles overloaded nodes.
+     * <p>This method rejects every leadership transfer from or to a node that has run out of CPU capacity, because a
+     * transfer lowers such a node's throughput. Whether that cost is worth paying is decided by {@link SpreadRule},
+     * which handles overloaded nodes.
      */
     boolean keepsTotalLoadBalanced(double leadCost, int from, int to) {
         PlanSettings.Balance balance = settings.balance();

@@ -24,9 +24,9 @@ final class ReplicaBalance {
     private static final double BASE_BYTES = 64 << 20;
 
     /**
-     * The time for which this rule postpones replica moves that would burden a node without spare CPU capacity. A move
-     * burdens the node that receives the replica and the shard's leader. The time starts when the latest load-balancing
-     * operation ends. {@link #mustWait} describes which moves are never postponed.
+     * How long after the latest load-balancing operation the planner spares busy nodes the work of evening out replica
+     * counts. Moving a replica costs CPU time on two nodes: the shard's leader and the receiving node. During this
+     * period, a move is postponed if either node has no spare CPU capacity. See {@link #mustWait} for the exception.
      */
     private static final long POSTPONED_MILLIS = 600_000;
 
@@ -87,21 +87,24 @@ final class ReplicaBalance {
     /**
      * Returns how far a node's replica count may deviate from the mean without triggering a move.
      *
-     * <p>{@code difference} is how many replicas above or below the mean a node may be, according to the balancing
-     * threshold. This method widens a small value by adding 1, so that a deviation of one replica is always allowed.
-     * For example, 0.3 becomes 1.3.
+     * <p>A node may always be one replica above or below the mean replica count. The balancing threshold alone allows a
+     * deviation of {@code difference} replicas, which can be less than one. This method therefore adds 1 to a
+     * {@code difference} of up to 1. For example, 0.3 becomes 1.3.
      *
-     * <p>The method never raises a value above 2: 1.5 becomes 2, and 3 stays 3. With a larger tolerance, a node without
-     * any replicas could count as balanced and never receive a replica.
+     * <p>This method never raises the tolerated deviation above 2 replicas: 1.5 becomes 2, and 3 stays 3. With a larger
+     * tolerance, a node without any replicas could count as balanced, and would never receive one.
      */
     private static double tolerated(double difference) {
         return Math.max(difference, Math.min(difference + 1, 2));
     }
 
     /**
-     * Returns whether replica moves must wait because the planner may soon spread a saturated node's load. A move would
-     * occupy nodes that the spreading needs. Moves do not wait if an eligible node has no replica at all, because a
-     * bursty load may never settle and that node would stay empty.
+     * Returns whether evening out the replica counts must wait, because relieving a node that has run out of CPU comes
+     * first. The planner relieves such a node only once the load measurements are stable. A replica move that started
+     * in the meantime would tie up nodes that are needed for the relief.
+     *
+     * <p>Replica moves do not wait for stable load measurements if a node that may receive replicas has none at all.
+     * Under a bursty load, the measurements may never become stable, and that node would stay empty.
      */
     private boolean awaitsSpreading() {
         boolean saturated = false;

@@ -17,12 +17,13 @@ package io.elastickv.embedded.internal.placement.plan;
  * <p>High CPU utilization does not always mean that a node is full. With few requests, a node works in small,
  * inefficient batches, although it could handle far more requests in larger batches.
  *
- * <p>The planner normally gives no more load to a node whose CPU is busy. The exception is a node that is already
- * involved in the current redistribution of load (see {@link SpreadingNodes}). The planner expects that node to cope
- * with more load by processing requests in larger batches.
+ * <p>The planner normally gives no more load to a node whose CPU is busy. The exception is a node that has just taken
+ * part in a load-balancing operation (see {@link SpreadingNodes}). The planner expects that node to cope with more load
+ * by processing requests in larger batches.
  *
- * <p>This exception does not cover a busy node that has far less than the mean load. Other work must be using that
- * node's CPU, so larger batches would not help. The node does not count as having spare capacity.
+ * <p>A node whose CPU is busy although the node carries far less than the mean load does not count as having spare
+ * capacity. The node handles too few requests to explain its CPU use, so other work must be causing it. Processing
+ * requests in larger batches would not free that CPU time.
  *
  * <p>If a node's load report does not include the CPU utilization, the planner judges the node only by its share of the
  * cluster's total load. That share alone decides whether the planner may move load away from the node or to the node.
@@ -31,9 +32,10 @@ package io.elastickv.embedded.internal.placement.plan;
  * count as having spare capacity. Reports are missing shortly after a placement driver has started, because the nodes'
  * first reports arrive at different times.
  *
- * <p>The planner ignores CPU capacity if every shard's load is roughly proportional to the shard's number of slots. The
- * nodes' loads then differ only because some nodes have more slots than others. The planner gives every node, including
- * a new node, a fair share of the load, even if no node is short of CPU.
+ * <p>If requests are spread evenly over the slots, the planner balances the load regardless of CPU utilization. The
+ * planner assumes an even spread if every shard's load is roughly proportional to its number of slots. A node then has
+ * more load only because it has more slots. The planner gives every node, including a new node, a fair share, even if
+ * no node is short of CPU.
  */
 final class Shortage {
 
@@ -44,17 +46,18 @@ final class Shortage {
     private static final double STANDS_OUT = 1.5;
 
     /**
-     * A node with a busy CPU can often take more requests by processing them in larger batches. The planner assumes so
-     * only if the node carries at least this fraction of the mean load. Below this fraction, other work is keeping the
-     * CPU busy, and larger batches would not help.
+     * The minimum load, as a fraction of the mean load, that a node with a busy CPU must already carry to be given
+     * more. If requests keep a node's CPU busy, the node can often handle more of them by using larger batches. But a
+     * node below this fraction has too few requests to explain its busy CPU. Other work is using that CPU, so larger
+     * batches would not help.
      */
     private static final double LEAST_ELASTIC = 0.4;
 
     /**
-     * The minimum number of shards that must share the load before the load counts as evenly spread over the slots. No
-     * shard may have more than {@code 1 / LEAST_PARTS} of the total load, because the totals of only a few shards say
-     * too little about the individual slots. If the cluster has fewer active nodes than this number, the number of
-     * active nodes is used instead.
+     * The planner assumes that requests are spread evenly over the slots only if no shard has more than
+     * {@code 1 / LEAST_PARTS} of the total load. A larger shard could hide a hot spot. For example, a cluster's only
+     * shard has all the load, whether the requests go to all slots or to just one. If the cluster has fewer than
+     * {@code LEAST_PARTS} active nodes, the number of active nodes is used instead.
      */
     private static final int LEAST_PARTS = 4;
 
@@ -76,10 +79,10 @@ final class Shortage {
             use[n] = loads.useOf(nodes.name(n));
             busiest = nodes.load[n] > mean && use[n] > busiest ? use[n] : busiest;
         }
-        // A node may take load only if its CPU utilization is at most "roomy", which is clearly below the busiest
-        // node's utilization. This gap excludes nodes that share a resource with the busiest node, because such nodes
-        // measure nearly the same utilization. Only a node above the mean load can count as the busiest, because only
-        // those nodes give up load.
+        // Compute the highest CPU utilization at which a node may take load. By default, the limit is 20 percentage
+        // points below the busiest node's utilization, but at least 60 %. The gap keeps load from moving between nodes
+        // that share a resource, because such nodes measure nearly the same utilization. Only a node above the mean
+        // load can count as the busiest, because only those nodes give up load.
         double roomy = Math.max(balance.room(), busiest - (scarce - balance.room()));
         int open = 0;
         for (int n = 0; n < nodes.size; n++) {
@@ -94,9 +97,9 @@ final class Shortage {
             // A node that is short of CPU capacity needs to shed load only if it carries more than the mean load. If
             // the node carries less, something else is using its CPU, and moving load would not help.
             //
-            // A node whose CPU utilization is unknown may give load away as soon as its load exceeds mean /
-            // balance.start(), which is well below the mean. This low threshold keeps the planner balancing by load, so
-            // that the planner can correct even small differences in the work that nodes do as shard leaders.
+            // If a node's CPU utilization is unknown, assume that the node needs to shed load, unless its load is well
+            // below the mean (by default, at most 80 % of the mean). This assumption keeps load balancing active. The
+            // planner can then correct even small differences in the work that nodes do as shard leaders.
             none &= !reason[n] || nodes.load[n] <= (use[n] >= scarce ? mean : mean / balance.start());
         }
         nowhere = none;

@@ -31,8 +31,10 @@ record SplitPoint(List<SlotRange> childSlots, double part, int isolated) {
     static final int SLOTS_OF_BUCKET = 256;
 
     /**
-     * A split at a boundary between storage buckets is preferred even if it divides the load less evenly. Its
-     * {@link #imbalance} may exceed the imbalance of the most even split by this much.
+     * How much extra {@link #imbalance} the planner accepts in order to split a shard at a multiple of 256 slots. A
+     * replica keeps each group of 256 slots in one hash table, so such a split leaves no table shared between the two
+     * shards. For example, with 0.1, a 55:45 split of the load at such a boundary is preferred to a 50:50 split
+     * elsewhere.
      */
     private static final double BORDER_ALLOWANCE = 0.1;
 

@@ -20,15 +20,17 @@ final class SplitRule {
      * work of leading the shard has to move. If that fraction is below this threshold, the fraction is split off as a
      * new shard. Otherwise, {@link LeaderBalance} transfers the leadership of the whole shard.
      *
-     * <p>For example, the work of leading shards puts a load of 100 on node A and 40 on node B. To even out the nodes,
-     * a load of 30 has to move. Suppose that A leads a shard with a load of 36. Since 30 is more than 75 % of 36, the
-     * whole shard's leadership moves to B.
+     * <p>For example, suppose that leading shards puts a load of 100 on node A and 40 on node B. To even out the nodes,
+     * a load of 30 has to move. If A leads a shard with a load of 60, half of that shard is split off for B to lead. If
+     * the shard's load is only 36, more than 75 % of it would have to move, so B takes over the leadership of the whole
+     * shard.
      */
     private static final double LEAST_FOR_TRANSFER = 0.75;
     /**
-     * Shards are split to even out the leaders' work only if that work is at least this fraction of the cluster's load.
-     * Below this fraction, a split gains too little. For example, the leaders' fraction is almost 0 if the load is
-     * mostly reads of a hot key that all replicas serve.
+     * The minimum fraction of the cluster's load that must be leader-only work before the planner splits shards to
+     * distribute that work evenly. If most of the load is work that followers do too, such a split gains too little.
+     * For example, if the load is mostly reads of a hot key that all replicas serve, it hardly matters which node
+     * leads.
      */
     private static final double LEAST_LED = 0.25;
 

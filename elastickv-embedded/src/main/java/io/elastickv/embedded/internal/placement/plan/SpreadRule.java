@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
  * replica moves and splits. It chooses the {@link Shift} that evens out the most load for the least effort. As a
  * result, a shard is split only if moving whole shards is clearly worse. A shard without load is never chosen.
  *
- * <p>The rule prefers waiting for a good operation to starting a worse operation now. Suppose that the best replica
- * move or leadership transfer must wait, because only a limited number may start per minute. The rule then pretends
- * that this operation has happened, and plans the remaining operations. One run of the planner thus works out the
- * complete target layout.
+ * <p>If the best replica move or leadership transfer cannot start yet, the planner waits for it instead of starting a
+ * worse one. For example, the limit on transfers per minute may have been reached. The planner then plans the remaining
+ * operations as if the waiting operation had already happened. One run of the planner thus works out where all the load
+ * should end up.
  *
  * <p>Under a constant load, the rule eventually stops moving load. Each shift of load between two nodes clearly lowers
  * the maximum of their loads. Each shift therefore also lowers the sum of the squares of all nodes' loads, and that sum
@@ -41,9 +41,9 @@ final class SpreadRule {
      * delayed if it cannot start yet, because of a limit on moves or on transfers per minute. In a large cluster,
      * planning thousands of delayed operations would take seconds.
      *
-     * <p>The planner takes load off one node at a time, always choosing the most loaded node. Once a run has planned 64
-     * delayed operations, the planner stops working on a node as soon as it plans another delayed operation for that
-     * node.
+     * <p>The planner takes load off one node at a time, always choosing the most loaded node. One run may freely plan
+     * 64 operations that cannot start yet. After that, the planner stops working on a node as soon as it plans one more
+     * such operation for that node.
      */
     private static final int MOST_DELAYED = 64;
 
@@ -210,9 +210,9 @@ final class SpreadRule {
         double load = shift.load(shards);
         double after = nodes.load[shift.to()] + load;
         boolean overshoots = after > balance.stop() * mean;
-        // Moving a replica keeps saturated nodes busy for seconds. When the nodes' loads are already almost even, a
-        // move must therefore bring an extra gain, the margin. Without the margin, measurement noise would keep small
-        // shards moving among these nodes.
+        // Near the end of load balancing, a node may still be out of CPU although the loads are almost even. Moving a
+        // replica off that node must then bring an extra gain ("margin"), because a move keeps the node busy for
+        // seconds. Without the margin, measurement noise would keep small shards moving between the nodes.
         double margin = shift.copiesData(shards) && finishing.get(shift.from()) ? balance.gain() * mean : 0;
         boolean wanted = (isOverloaded(shift.from()) && nodes.load[shift.from()] > balance.stop() * mean + margin)
                 || (underloaded.get(shift.to())

@@ -72,13 +72,14 @@
  *       at the lower value {@code mean * stop}. A node between the thresholds sheds load only if its balancing is
  *       already in progress. The planner tells this from the history of recent operations (see
  *       {@link io.elastickv.embedded.internal.placement.plan.SpreadingNodes}).
- *   <li>A leadership transfer or a replica move shifts load between two nodes. Afterwards, the higher of the two loads
- *       must be lower than before by at least the setting {@code gain}. Each such operation evens out the loads, and
- *       reduces the sum of the squared node loads by at least {@code 2 * movedLoad * gain}. That sum cannot fall below
- *       zero, so under a constant load the planner eventually stops.
- *   <li>Some operations balance a count, such as the number of leaders or replicas per node, instead of the load. Such
- *       an operation must not raise a node's total load above {@code mean * stop}, the level at which load balancing
+ *   <li>A leadership transfer or a replica move between two nodes must lower the higher of their loads by at least the
+ *       setting {@code gain}. Every such operation therefore lowers the sum of the squares of all nodes' loads, by at
+ *       least {@code 2 * movedLoad * gain}. For example, moving a load of 2 turns the loads 10 and 4 into 8 and 6, and
+ *       the sum falls from 116 to 100. The sum cannot fall below zero, so under a constant load the planner eventually
  *       stops.
+ *   <li>Evening out the number of leaders or replicas per node must not create new work for load balancing. A move for
+ *       that purpose therefore must not raise a node's total load above the level at which load balancing is satisfied.
+ *       That level is the mean load times the setting {@code stop} (by default 1.1).
  *   <li>The planner does not move a shard that has much less load than the average shard on the same node.
  *   <li>A shard that was moved is left alone for a cooldown period.
  *   <li>The number of leadership transfers per minute is limited, which bounds the churn when the load changes faster

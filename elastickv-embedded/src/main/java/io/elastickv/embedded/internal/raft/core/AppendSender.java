@@ -34,8 +34,9 @@ final class AppendSender {
      * How long the leader waits before it sends an extra heartbeat to announce a new commit index. If the leader sends
      * an append request during the wait, that request announces the commit index instead.
      *
-     * <p>The delayed announcement does not slow down reads on followers. A follower that serves a read learns the
-     * commit index from the response to its ReadIndex request.
+     * <p>Reads on followers are not slowed down when the leader waits before announcing a new commit index. A follower
+     * that serves a read does not depend on the announcement, because it learns the commit index from the response to
+     * its ReadIndex request.
      */
     private final long commitNoticeNanos;
 
@@ -71,9 +72,10 @@ final class AppendSender {
     private long heartbeatDueInNanos(Progress peer) {
         long interval = s.config.heartbeatIntervalNanos();
         long sinceSent = s.nowNanos - peer.lastSentNanos;
-        // Heartbeats are sent at multiples of the heartbeat interval. The heartbeats of all groups therefore leave
-        // together and wake the receiving node only once. However, a heartbeat is never due within half an interval of
-        // the previous message, so busy groups send no needless heartbeats.
+        // Heartbeats are normally due at multiples of the heartbeat interval, so that the heartbeats of all groups
+        // leave together and wake the receiving node only once. However, at least half an interval must pass after the
+        // previous message, which spares busy groups needless heartbeats. For example, with an interval of 100 ms, the
+        // heartbeat that is due at time 200 is postponed to 230 if a message was sent at 180.
         long due = Math.max(interval - Math.floorMod(peer.lastSentNanos, interval), interval / 2) - sinceSent;
         if (peer.reachable && peer.sentCommitIndex < s.commitIndex) {
             due = Math.min(due, commitNoticeNanos - sinceSent);
@@ -114,9 +116,9 @@ final class AppendSender {
         if (heartbeatDue || peer.snapshotNoticePending || (peer.reachable && peer.sentRound < s.reads.round())) {
             sendFast(peer, append(heartbeatIndex(peer), List.of()));
             if (peer.state == State.NEEDS_SNAPSHOT && (heartbeatDue || isSnapshotNoticeDue(peer))) {
-                // The notice that the follower needs a snapshot always comes right after a heartbeat. The follower's
-                // response to that heartbeat shows the leader whether the follower has installed a snapshot in the
-                // meantime.
+                // Tell the follower that it needs a snapshot. The follower may already have installed one without the
+                // leader knowing, so the leader always sends a heartbeat just before this message. If the follower
+                // accepts the heartbeat, the leader knows that it can send entries again.
                 peer.snapshotNoticePending = false;
                 peer.snapshotNoticeNanos = s.nowNanos;
                 s.out.send(peer.name, new SnapshotRequired(s.election.term(), peer.base(s.log)));
@@ -149,9 +151,10 @@ final class AppendSender {
         if (!peer.window.hasBulkInFlight()) {
             return peer.nextIndex - 1;
         }
-        // Entries are still in flight on the bulk connection, and the heartbeat may arrive before them. The follower
-        // would reject a heartbeat that refers to those entries, so refer to the last entry that has already arrived.
-        // If the leader has compacted the last entry that arrived, use index 0, which matches every log.
+        // A heartbeat can overtake entries that were sent earlier, because large requests travel on a separate (bulk)
+        // connection. Suppose that the follower has confirmed receiving entry 10, while entries 11 to 20 are still in
+        // flight. The follower would reject a heartbeat with prevIndex 20, so use 10. If the leader's log no longer
+        // reaches back that far, use prevIndex 0, which every follower accepts.
         return peer.window.arrivedIndex() >= base ? peer.window.arrivedIndex() : 0;
     }
 
@@ -173,10 +176,10 @@ final class AppendSender {
         List<LogEntry> entries = List.of();
         if (s.log.isCached(peer.nextIndex)) {
             build(peer.nextIndex, s.config.maxInFlightBytes());
-            // A probe is a request that tests where the logs match. Never send a probe on the bulk connection, which
-            // carries large messages. A heartbeat on the fast connection could overtake the probe, and the probe's
-            // entries would then be sent twice. If the entries would need the bulk connection, send the probe without
-            // entries.
+            // A probe is a request that tests where two logs match. If the probe's entries would need the connection
+            // for large messages, send the probe without entries. Heartbeats use another connection, so a heartbeat
+            // could overtake a large probe and find the match first. The leader would then send the probe's entries a
+            // second time.
             entries = peer.window.needsBulk(builtBytes) ? List.of() : builtEntries;
         }
         sendFast(peer, append(peer.nextIndex - 1, entries));
@@ -198,9 +201,10 @@ final class AppendSender {
 
     private boolean trySend(Progress peer, List<LogEntry> entries, long bytes, boolean backlog) {
         long endIndex = peer.nextIndex - 1 + entries.size();
-        // Normally, large requests use the bulk connection, and small requests use a second connection. Switching to
-        // the second connection pauses sending until all bulk requests in flight have arrived. If more entries are
-        // waiting to be sent, avoid that pause by keeping even a small request on the bulk connection.
+        // The leader has one connection for small requests and a "bulk" connection for large requests. Requests must
+        // arrive in order, so the leader can switch connections only after the requests in flight have arrived. To
+        // avoid that wait, a small request also uses the bulk connection if large requests are in flight and more
+        // entries are waiting to be sent.
         boolean bulk = peer.window.needsBulk(bytes) || (backlog && peer.window.hasBulkInFlight());
         if (!peer.window.tryAdd(endIndex, bytes, bulk, s.nowNanos)) {
             return false;

@@ -48,9 +48,9 @@ final class AppendWindow {
      *   <li>The bulk connection may still hold earlier append requests that the follower will reject.
      * </ul>
      *
-     * <p>The leader detects the end of a backlog on the bulk connection by sending a single append request on that
-     * connection. Messages arrive in order, so the backlog is gone once this request has arrived. Until then, the
-     * leader sends the follower no further entries, on either the bulk connection or the fast connection.
+     * <p>To find out when a backlog on the connection for large messages has cleared, the leader sends a single append
+     * request on that connection. Messages arrive in order, so the backlog is gone once the follower confirms receiving
+     * the request. Until then, the leader sends the follower no further entries on any connection.
      */
     private boolean recovering;
 
@@ -128,10 +128,10 @@ final class AppendWindow {
         if (allArrived()) {
             retryAtNanos = nowNanos + retryDelayNanos;
         } else if (viaBulk != bulk) {
-            // This request must wait, or it could overtake the requests that are still in flight on the other
-            // connection. A large request stops all sending until those small requests have arrived. A small request
-            // that waits behind large requests is simply tried again later. By then, new entries may have made it large
-            // enough to follow them on the bulk connection without waiting.
+            // This request must wait, because it could overtake earlier requests that are in flight on the other
+            // connection. (Small and large requests use separate connections.) A large request pauses all sending until
+            // the earlier small requests have arrived. A small request pauses nothing: new entries may soon make it
+            // large, and it can then follow the earlier large requests at once.
             draining = viaBulk;
             return false;
         }

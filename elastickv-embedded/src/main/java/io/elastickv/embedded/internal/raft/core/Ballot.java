@@ -24,23 +24,25 @@ import java.util.List;
  * the loss in one of two ways:
  *
  * <ul>
- *   <li>A majority votes for the candidate, and none of these voters reports lost entries of term 4 or later. The
- *       candidate then has every committed entry of term 4, because otherwise at least one of these voters would have
- *       refused its vote.
- *   <li>So many voters report a possible loss of entries of term 4 or later that the remaining voters cannot form a
- *       majority. For example, two of three voters report such a loss. Winning in the first way is then impossible, so
- *       any majority of votes elects the candidate. Entries that the candidate lacks are lost.
+ *   <li>The candidate wins safely if it has a majority even without the voters that report lost entries of term 4 or
+ *       later. Every committed entry of term 4 is then still stored by at least one voter in that majority. That voter
+ *       would not have voted for a candidate that lacks the entry.
+ *   <li>The candidate wins with any majority if a safe election is impossible, because too many voters have lost
+ *       entries. For example, two of three voters report that they may have lost entries of term 4 or later. The
+ *       remaining voter is no majority, so no election can prove that a candidate has all committed entries of term 4.
+ *       Entries that the winner lacks are lost.
  * </ul>
  *
- * <p>A voter may have lost log entries. The loss does not affect the election if the candidate's last entry has a later
- * term than the lost entries. For example, suppose that the lost entries have term 4 and the candidate's last entry has
- * term 5. The candidate then already has the committed entries of term 4:
+ * <p>A voter's loss of log entries does not affect the election if the candidate's last entry has a later term than all
+ * the lost entries. If any of the lost entries were committed, such a candidate is sure to have them. Two rules of Raft
+ * together guarantee this:
  *
  * <ul>
- *   <li>The leader of term 5 had all committed entries of term 4 when it was elected. (Entries that an earlier data
- *       loss removed from the whole group do not count.)
- *   <li>The candidate has an entry from the leader of term 5. A Raft member accepts an entry only if it has all the
- *       leader's earlier entries, so the candidate has those entries too.
+ *   <li>A newly elected leader has all committed entries of earlier terms. For example, the leader of term 5 has every
+ *       committed entry of term 4. The only exceptions are entries that the whole group had already lost for good.
+ *   <li>A member accepts an entry only if the member already has everything that precedes the entry in the leader's
+ *       log. For example, a candidate that has an entry of term 5 also has all entries of term 4 that the leader of
+ *       term 5 had.
  * </ul>
  */
 final class Ballot {

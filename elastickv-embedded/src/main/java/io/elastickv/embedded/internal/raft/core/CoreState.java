@@ -190,17 +190,18 @@ final class CoreState {
      * Stops the core because the leader lacks entries that this member considers committed, and returns the exception
      * to throw.
      *
-     * <p>After an operator has accepted data loss, a leader can lack committed entries. This method returns a
-     * {@link HistoryReplacedException}, which lets this member replace its data with the leader's data, in two cases:
+     * <p>A leader can lack committed entries if an operator has forced the group to continue after a data loss. A
+     * member that still has those entries can rejoin only by discarding its data and copying the leader's data. This
+     * method asks its caller to do so, by returning a {@link HistoryReplacedException}, in either of these cases:
      *
      * <ul>
      *   <li>This member may have lost the tail of its own log.
      *   <li>An operator has accepted data loss on this member.
      * </ul>
      *
-     * <p>In all other cases, the leader's missing entries may indicate a serious fault, so this member must keep its
-     * data. The method then returns an ordinary {@link IllegalStateException} instead of a
-     * {@code HistoryReplacedException}.
+     * <p>If this member has lost no entries, and no operator has accepted data loss on it, the method returns a plain
+     * {@link IllegalStateException}. The member then stops but keeps its data, because a leader that lacks committed
+     * entries may be a sign of a serious fault.
      */
     IllegalStateException contradicted(String what) {
         if (loss.isLost() || loss.accepted()) {

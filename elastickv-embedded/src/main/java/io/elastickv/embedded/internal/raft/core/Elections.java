@@ -18,8 +18,9 @@ final class Elections {
     private static final int LEARNER_CAMPAIGN_TIMEOUTS = 4;
 
     /**
-     * How long a candidate may wait for all voters to respond. The wait is measured in election timeouts, counted from
-     * the last time that the candidate knew a leader.
+     * Limits how long a candidate waits for further votes when it already has a majority but may lack committed
+     * entries. The wait ends once the candidate has been without a leader for more than this number of election
+     * timeouts.
      *
      * <p>Normally a candidate needs only a majority of votes. However, if a voter in that majority may have lost the
      * tail of its log, the candidate also waits for the remaining voters. One of those voters may still have the lost
@@ -76,8 +77,9 @@ final class Elections {
      * Returns whether this member may be elected. All of these conditions must hold:
      *
      * <ul>
-     *   <li>The member is a voter, or is a former voter whose removal may still be uncommitted. As a last resort, a
-     *       learner (a non-voting member) may also be elected, but only after a long time without a known leader.
+     *   <li>The member must be a voter, with two exceptions. A removed voter may be elected while its removal may still
+     *       be uncommitted. Unlike in standard Raft, a learner (a non-voting member) may be elected too, as a last
+     *       resort when it has known no leader for a long time.
      *   <li>The member's state machine reflects all entries that compaction has removed from its log.
      *   <li>The member is allowed to vote ({@link #mayVote}). A possible loss of log entries normally rules this out.
      * </ul>
@@ -108,11 +110,11 @@ final class Elections {
      *
      * <ol>
      *   <li>A leader sends entries only to the learner, and then fails permanently.
-     *   <li>Another member, C, campaigns and needs the learner's vote, because C's log contains an entry that promotes
-     *       the learner to a voter. The learner's own log lacks that entry, so the learner does not know of its
-     *       promotion.
-     *   <li>The learner refuses to vote for C, because the learner's log is more up to date than C's log. C cannot win
-     *       without that vote, so the group has no leader until the learner itself campaigns.
+     *   <li>A voter C starts an election that it cannot win without the vote of the learner L. C counts L as a voter,
+     *       because C's log contains an entry that promotes L. L's log lacks that entry, so L still considers itself a
+     *       learner.
+     *   <li>The candidate C cannot win without the vote of the learner L, but L refuses because L's log is more up to
+     *       date than C's log. The group therefore has no leader until L itself becomes a candidate.
      * </ol>
      *
      * <p>A campaigning learner does not count its own vote, and needs the votes of a majority of the voters in its
@@ -290,8 +292,9 @@ final class Elections {
 
     void onPreVoteRequest(String from, PreVoteRequest m) {
         if (m.term() > s.election.term() && from.equals(s.election.leader())) {
-            // The sender is the leader that this member follows. A leader never requests a pre-vote for a later term,
-            // so the sender has stopped leading, most likely because it has restarted.
+            // This member's own leader is asking for a pre-vote, which only a member that is trying to get elected
+            // does. The sender has therefore stopped leading, most likely because it has restarted. Stop treating the
+            // sender as the leader.
             becomeFollower(s.election.term(), null);
         }
         boolean granted = m.term() > s.election.term()

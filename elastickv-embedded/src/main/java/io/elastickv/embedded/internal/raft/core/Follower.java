@@ -74,9 +74,10 @@ final class Follower {
     }
 
     /**
-     * Returns whether this member cannot yet tell if its committed entries match the leader's log. This happens when
-     * the leader's append requests cover only indexes that this member has already compacted. The member then has no
-     * entries to compare with the requests.
+     * Returns whether this member's check of its committed entries against the leader's log has been inconclusive so
+     * far. The check is needed because committed entries can differ after an operator has forced the group to continue
+     * despite lost data. The check is inconclusive if the leader has sent only entries that this member has already
+     * compacted, and so cannot compare.
      */
     boolean isInDoubt() {
         return inDoubt && !agrees();
@@ -208,9 +209,10 @@ final class Follower {
      *
      * <p>If an append request conflicts with a committed local entry, the Raft core normally stops with an exception.
      *
-     * <p>This member may have fetched a snapshot from a new leader, and then receive a request from the old leader. The
-     * request can conflict with the snapshot's last entry. Unless this member is recovering lost entries, that conflict
-     * is harmless, and the member ignores the request without responding.
+     * <p>A conflict with the last entry of a fetched snapshot normally does not stop the member. The snapshot may come
+     * from a new leader, while the conflicting append request comes from an old leader that does not yet know of its
+     * replacement. The member therefore ignores the request and sends no response. Only a member that is still
+     * recovering lost log entries takes such a conflict seriously and stops.
      *
      * @return true if the request must be ignored, or false if the local entry is not committed
      */
@@ -254,21 +256,23 @@ final class Follower {
     }
 
     /**
-     * Records that the log has been compacted up to one of this member's own checkpoints. The start of the log
-     * therefore no longer comes from a fetched snapshot.
+     * Records that this member has compacted its log up to one of its own checkpoints. The log therefore no longer
+     * starts right after a snapshot from another member. The difference matters to {@link #contradictsCommitted}, which
+     * tolerates a leader's conflicting entry only at the last index of such a snapshot.
      */
     void compacted() {
         baseIsInstalled = false;
     }
 
     /**
-     * Records that a snapshot was installed. The member also acknowledges the snapshot's entries, on the assumption
-     * that they match the leader's log. The member skips the acknowledgement if it knows no leader, or if it may have
-     * lost log entries and has not recovered them yet.
+     * Records that this member has installed a snapshot, and schedules an acknowledgement that tells the leader so. The
+     * member assumes, without checking, that the snapshot matches the leader's log. No acknowledgement is scheduled if
+     * no leader is known, or if this member is still recovering entries that it may have lost.
      *
-     * <p>This member may install a snapshot from a new leader, but send the acknowledgement to an old leader. The old
-     * leader may have different entries at the same indexes. Even so, the old leader cannot commit those entries,
-     * because a majority has already voted for the new leader and rejects the old leader's requests.
+     * <p>Acknowledging a snapshot is safe even if the acknowledgement goes to an outdated leader. Suppose that this
+     * member still follows the old leader A, but the snapshot comes from the new leader B. A then wrongly concludes
+     * that this member has A's entries up to the snapshot's index. A still cannot commit those entries, because a
+     * majority has voted for B and rejects A's requests.
      */
     void snapshotInstalled(long index, boolean leaderKnown) {
         baseIsInstalled = true;

@@ -20,8 +20,8 @@ public final class HistoryReplacedException extends IllegalStateException {
     }
 
     /**
-     * Returns the highest term from which this member will have lost entries once it has discarded its log. Pass the
-     * value as {@link LogLoss#upToTerm} when restarting the member.
+     * Returns the highest term of any entry that this member loses by discarding its log, or may have lost earlier.
+     * Pass the value as {@link LogLoss#upToTerm} when restarting the member.
      */
     public long upToTerm() {
         return upToTerm;

@@ -116,9 +116,11 @@ final class Leader {
     }
 
     /**
-     * Returns whether the leader has nothing to do except send a heartbeat that is now due. By now, the responses to
-     * the previous heartbeat should have arrived, so this is the moment to suspend an idle group's heartbeats. In a
-     * group with only one member, the result can be true even before a heartbeat is due.
+     * Returns whether a heartbeat is due and the leader has no other work. In a group with only one member, having no
+     * other work is enough.
+     *
+     * <p>The leader of an idle group suspends its heartbeats only when a heartbeat is due and no other work is pending.
+     * By that time, the followers' responses to the previous heartbeat should have arrived.
      */
     boolean isOnlyHeartbeatDue() {
         return transferTarget == null && !s.workPending && (s.members.count() == 1 || dueInNanos() <= 0);
@@ -249,9 +251,10 @@ final class Leader {
     }
 
     /**
-     * Chooses the lowest index that a snapshot must reach for a learner whose log is empty. The chosen index stays
-     * fixed while the learner fetches the snapshot. In a busy shard, an index that kept advancing would make every
-     * snapshot too old by the time it arrived.
+     * Decides how recent a snapshot must be for a learner whose log is empty, so that few entries remain to be replayed
+     * afterwards. For example, if the commit index is 5,000 and the learner may replay 1,000 entries, the snapshot must
+     * include entry 4,000. The requirement is not raised while the learner fetches the snapshot. Otherwise, in a busy
+     * shard, every snapshot would be too old by the time it arrived.
      */
     private void limitReplay(Progress learner) {
         long limit = replayLimit.getAsLong();
@@ -282,8 +285,9 @@ final class Leader {
         }
         s.setCommitIndex(index);
         if (index >= termStartIndex) {
-            // This leader may have lost entries before its election. Now that it has committed an entry of its own
-            // term, its log is authoritative for the group, so nothing is left to recover.
+            // A member that has lost log entries normally recovers by catching up with the leader, but this member is
+            // the leader itself. Now that it has committed an entry of its own term, every future leader will build on
+            // this log. An entry that is missing here is gone for good, so end any recovery that is in progress.
             s.markRecovered();
         }
         if (!s.members.selfVotes() && isNoVoter() && transferTarget == null) {
@@ -360,10 +364,10 @@ final class Leader {
     }
 
     void buildMessages() {
-        // Answer a follower's ReadIndex request without a confirmation round if that follower and this leader already
-        // form a majority. The answer carries the wall-clock time, which decides whether a key has expired. That time
-        // must be read after the request has arrived. The answer is built here and not on arrival, because on arrival
-        // s.wallMillis may still hold an earlier reading.
+        // Answer the followers' ReadIndex requests for which no confirmation round is needed, because that follower and
+        // this leader already form a majority. An answer carries the leader's wall-clock time, which decides whether a
+        // key has expired, so the clock must have been read after the request arrived. Answering on arrival would be
+        // too early, because s.wallMillis could still hold an older reading.
         s.reads.answerConfirmed(s.election.term(), s.commitIndex, s.wallMillis, s.out);
         // The set of voters has changed. The confirmations already received for the pending reads (ReadIndex) may now
         // be a majority.

@@ -61,9 +61,9 @@ final class LeaderLease {
     }
 
     /**
-     * Returns the send time of the oldest lease request that still counts at {@code nowNanos}. The leader ignores the
-     * followers' replies to older requests, because the lease from those requests has expired. The result is a
-     * timestamp as defined by {@link #requestMicros}.
+     * Returns the earliest send time that a lease request can have if its lease is still valid at {@code nowNanos}. A
+     * lease is measured from the moment when the leader sent the request, so a follower's grant of any older request
+     * has expired. Like {@link #requestMicros}, the result counts microseconds since the start of the term.
      */
     long firstGoodMicros(long nowNanos) {
         long over = nowNanos - beganNanos - rules.usableLease(askedMicros() * 1_000);

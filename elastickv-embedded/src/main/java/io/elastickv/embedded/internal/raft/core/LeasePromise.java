@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>The leader starts a leadership transfer. The leader gives up its lease before the transfer, so it no longer
  *       needs the promise.
- *   <li>The follower makes a new promise to the leader of a later term. The promise to the old leader is then no longer
- *       needed, because the new leader could be elected only after the old leader's lease had ended.
+ *   <li>The follower grants a lease to the leader of a later term. The follower then no longer has to withhold its vote
+ *       for the sake of the old leader's lease. That lease must have ended, because otherwise no new leader could have
+ *       been elected.
  * </ul>
  *
  * <p>A follower's promise not to vote is not stored on disk, so a restart erases the promise. If a restarted member may

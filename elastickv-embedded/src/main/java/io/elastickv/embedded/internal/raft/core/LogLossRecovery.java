@@ -19,30 +19,32 @@ import org.jspecify.annotations.Nullable;
  * <p>Each recovery request carries a unique number, which the leader repeats in its response. The member therefore
  * cannot mistake a response from before the loss for the response to its current request.
  *
- * <p>A member acknowledges the entries that it receives even before its recovery is complete. Acknowledging is safe,
- * because a log loss never affects the member's stored term and vote. The member therefore still rejects entries from
- * the leaders of earlier terms.
+ * <p>A member that is still recovering lost log entries may already acknowledge new entries. Acknowledging would be
+ * dangerous if the member had forgotten its term, because it could then help a deposed leader to commit entries.
+ * However, only entries can be lost, never the stored term and vote, so the member still rejects the leaders of earlier
+ * terms.
  *
- * <p>A member recovers its lost log entries by catching up with the current leader. The leader still has every entry
- * that the member acknowledged to this leader. A lost entry from an earlier term may be missing from the leader's log.
- * Such an entry will never be committed, so its loss does no harm.
+ * <p>Catching up with the current leader restores every lost entry that matters. The leader has all committed entries,
+ * and also all entries that it has sent to the member itself. If the leader lacks a lost entry, that entry is therefore
+ * an uncommitted entry from an earlier term, which Raft is free to discard.
  *
- * <p>If too many members lose the tails of their logs, too few voters remain to elect a leader. An operator can then
- * accept data loss on the affected members, which lets them vote without recovering first. Each vote reports the
- * highest term from which the voter may have lost entries (see {@link Ballot}).
+ * <p>A group cannot elect a leader if too many members have lost the tails of their logs, because those members must
+ * not vote. An operator can end this deadlock by <em>accepting data loss</em> on those members, which allows them to
+ * vote anyway. Each such vote carries a warning, for example "I may have lost entries of term 4 or earlier" (see
+ * {@link Ballot}).
  *
- * <p>After an operator has accepted data loss, the next leader's log decides which entries exist. An entry that
- * conflicts with the leader's log is treated as if it had never been committed. It does not matter whether a member
- * holds the entry in its log or only in a checkpoint.
+ * <p>If an operator forces the group to continue despite lost entries, the next leader's log overrules the logs of all
+ * other members. An entry that conflicts with that log is given up, even if the entry was committed. The same applies
+ * to an entry that a member has already compacted, and whose effect remains only in the member's checkpoint.
  *
  * <p>In standard Raft, committed entries are the same on all members. That guarantee ends when an operator accepts data
  * loss. A follower therefore compares even its committed entries with the leader's log. Until the entries are known to
  * match, the follower neither acknowledges them nor serves reads from them (see {@link Follower}).
  *
- * <p>A follower compares the entries that the leader sends with its own log. If the follower has already compacted all
- * those entries, no comparison is possible. The follower then asks for newer entries with a {@link MemoryLost} request.
- * The leader forgets the follower's position, and searches again for an entry that both logs share. The search starts
- * at the end of the leader's log.
+ * <p>A follower cannot compare its log with the leader's log if the leader sends only entries that the follower has
+ * already compacted. To get newer entries, the follower sends a {@link MemoryLost} request, as it would after losing
+ * entries. The leader then forgets the follower's position, and searches backward from the end of its own log for an
+ * entry that both logs share.
  *
  * <p>Comparing a member's log with the leader's log stops the member's Raft core in two cases:
  *
@@ -70,9 +72,9 @@ final class LogLossRecovery {
      *
      * <ul>
      *   <li>The leader needs time to search backward from the end of its log for a matching entry.
-     *   <li>The leader that this member follows may already have been replaced without knowing it. If this member has
-     *       installed a snapshot from the new leader, the member may have no entry in common with the old leader.
-     *       Waiting resolves this case, because the old leader steps down within one election timeout.
+     *   <li>This member may be comparing its log with the log of a leader that has already been replaced. For example,
+     *       the member still follows the old leader A, but has installed a snapshot from the new leader B, and so
+     *       shares no entry with A. Waiting solves the problem, because A steps down within one election timeout.
      * </ul>
      */
     private static final int VERIFICATION_TIMEOUTS = 3;
@@ -111,8 +113,9 @@ final class LogLossRecovery {
     }
 
     /**
-     * Records that an append request matched the local log. The leader evidently knows which entries this member has,
-     * so the member can postpone reporting its loss again.
+     * Records that this member's log has matched an append request, which shows that replication from the leader is
+     * working. A member that has lost log entries keeps reporting the loss to the leader until replication works, so
+     * each match postpones the next report.
      */
     void matched() {
         matchedAtNanos = s.nowNanos;
@@ -179,10 +182,10 @@ final class LogLossRecovery {
         if (!asked) {
             return 0;
         }
-        // A MemoryLost request makes the leader forget this member's acknowledgements. However, an old acknowledgement
-        // may be delayed and arrive after the request. The leader then believes again that this member has the lost
-        // entries, and its append requests never match. Therefore repeat even an answered request if no append request
-        // has matched for some time.
+        // Report the loss of entries again if no append request has matched for a while, even if the leader has
+        // answered the first report. The report (MemoryLost) makes the leader forget which entries this member has
+        // acknowledged. However, an acknowledgement from before the loss may be delayed and arrive after the report.
+        // The leader then again skips the lost entries, and this member has to reject every append request.
         return answered
                 ? matchedAtNanos + s.config.electionTimeoutNanos() / 2 - s.nowNanos
                 : askedAtNanos + s.config.heartbeatIntervalNanos() - s.nowNanos;

@@ -24,13 +24,13 @@ public sealed interface MemberChange {
     record Remove(String member) implements MemberChange {}
 
     /**
-     * Makes sure that a leftover replica can never join the group, so that the replica can be deleted safely. A
-     * leftover replica was created but never added to the group. The change keeps the members as they are and only
-     * increases the configuration's version.
+     * Makes sure that a replica that was created, but never added to the group, can no longer be added. The replica can
+     * then be deleted safely. A replica may join only up to a certain version of the group's configuration. This change
+     * therefore uses up a version: it increases the version number and keeps the members as they are.
      *
-     * <p>Each new replica has a deadline for joining the group, expressed as a configuration version. The deadline is
-     * set when the replica is created. If the group commits that version without the replica, the replica has missed
-     * its deadline, and no leader can add it.
+     * <p>When a replica is created, it is assigned the number of the configuration that is meant to add it to the
+     * group. For example, a replica with the number 7 must be a member by configuration 7. If the group commits a
+     * configuration 7 that does not list the replica, no leader can add the replica later.
      *
      * @param member the name of that replica, which must not be a member
      */

@@ -53,8 +53,9 @@ final class Progress {
     private boolean caughtUp;
 
     /**
-     * The lowest index that this follower must obtain from a snapshot, or 0 if there is no such requirement. The leader
-     * does not send the entries up to this index, even if its log still has them. See {@link Leader#limitReplays}.
+     * The index up to which this follower must get its data from a snapshot instead of from log entries, or 0 if there
+     * is no such requirement. For example, if the value is 4,000, the leader sends only the entries from 4,001 onward,
+     * even if its log still has earlier entries. See {@link Leader#limitReplays}.
      */
     long snapshotFloor;
 

@@ -14,9 +14,9 @@ final class Quiescence {
      * How often the leader of an idle group repeats its announcement that heartbeats are suspended, in election
      * timeouts.
      *
-     * <p>The repeated announcement shows the followers that the leader is still running. The node's failure detector
-     * cannot show this, because the detector notices only the failure of a whole node. The leader's replica can stop
-     * while its node keeps running.
+     * <p>The leader of an idle group sends no heartbeats, but must still send an occasional message to show the
+     * followers that it is running. The node's failure detector is not enough for this purpose. The detector notices
+     * only the failure of a whole node, whereas the leader's replica can stop while its node keeps running.
      */
     static final int RENEWAL_TIMEOUTS = 5;
 

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * @param maxInFlightBytes the maximum size of the unacknowledged entries per follower; one request is always allowed
  * @param maxUncommittedEntries the number of uncommitted entries of the current term above which the leader rejects
  *     proposals
- * @param maxUncommittedBytes the limit on the total size of the current term's uncommitted entries. If all entries are
- *     committed, the limit does not apply. Otherwise the leader rejects a proposal that would exceed the limit. For
- *     small proposals, the limit is an eighth higher.
+ * @param maxUncommittedBytes the maximum total size of the current term's uncommitted entries. The leader rejects a
+ *     proposal that would exceed this size, with two exceptions. Small proposals may exceed the size by one eighth. A
+ *     proposal of any size passes this check if no other entry is waiting to be committed.
  * @param maxCachedEntryBytes the size of the in-memory cache of log entries. An entry can be evicted only when it is
  *     both durable and committed, so the cache may temporarily exceed this size.
  * @param preferredLeader the member that campaigns first when the whole group starts, or null

@@ -107,9 +107,9 @@ public final class RaftCore {
             s.promise.forgotten(reportedTerm, nowNanos + config.leases().longestNanos());
         }
         if (s.log.lastTerm() > s.election.term()) {
-            // The stored term is out of date, because the log has an entry from a later term. Adopt the later term, so
-            // that older leaders are rejected. This member may already have voted in the adopted term. Record a vote
-            // for itself, which prevents a second vote.
+            // The log has an entry from a later term than the stored term, so adopt the later term in order to reject
+            // older leaders. The disk does not show whether this member has already voted in that term. To rule out
+            // voting twice, use up the vote by recording this member itself as the chosen candidate.
             s.election.enterTerm(s.log.lastTerm());
             s.election.vote(config.self());
             s.out.setPersist(s.election.hardState());
@@ -212,16 +212,17 @@ public final class RaftCore {
      * Limits the number of committed entries that a new learner has to replay after installing a snapshot. If the
      * newest checkpoint is too old for this limit, the learner asks for a new checkpoint.
      *
-     * <p>If the log has never been compacted, a new learner normally receives the whole log. However, if the log has
-     * several times as many entries as a learner may replay, the learner gets a snapshot instead.
+     * <p>A new learner needs no snapshot if the leader's log has never been compacted, because the learner can replay
+     * the log from the start. The leader allows such a full replay for up to about four times the usual limit on
+     * replayed entries. If the log has more committed entries than that, the learner gets a snapshot instead.
      *
      * <p>Without a limit on replayed entries, adding a replica can take far longer than copying the shard's data. The
      * log of a busy shard may overwrite each key many times, and the new replica would replay every one of those
      * writes.
      *
-     * @param entries supplies the maximum number of log entries that a new learner may replay. While no checkpoint can
-     *     be written, the supplier must return {@link #NO_REPLAY_LIMIT}. Learners that have asked for a newer
-     *     checkpoint in order to stay within the limit then stop waiting for that checkpoint.
+     * @param entries supplies the maximum number of log entries that a new learner may replay. A learner may need a
+     *     fresh checkpoint to stay within this limit, and would wait forever if the leader cannot write one. While
+     *     writing checkpoints fails, the supplier must therefore lift the limit by returning {@link #NO_REPLAY_LIMIT}.
      */
     public void limitReplays(LongSupplier entries) {
         leader.limitReplays(entries);
@@ -268,9 +269,10 @@ public final class RaftCore {
      * election is safe because all members of the new group start in the same term, having already voted for the same
      * member. No other member can therefore be elected in that term (ADR 0017).
      *
-     * <p>This method must not be called after this member has restarted. Before the restart, the member may already
-     * have led the group's first term and proposed entries. The restart may have erased those entries. If the member
-     * led that term again, it could propose different entries with the same index and term.
+     * <p>Do not call this method after this member has restarted, because the member could become the leader of the
+     * same term twice. Before the restart, the member may have led the group's first term and sent entries to the
+     * followers. If the restart has erased the member's own copies, the member could now create different entries with
+     * the same index and term.
      *
      * @return true if this member became the leader. The result is false if the group's first term was assigned to
      *     another member, or if that term has ended.
@@ -315,9 +317,9 @@ public final class RaftCore {
         if (message instanceof Quiesce m && messages.follows(from, m) && follower.agrees() && quiescence.follow(m)) {
             return;
         }
-        // A message shows that the group is not idle, so keep the heartbeats running or resume them. Ignore append
-        // responses while the heartbeats are running. Every heartbeat gets such a response, so the group would
-        // otherwise never become idle.
+        // Most messages count as activity, which keeps the group's heartbeats running or resumes them if they were
+        // suspended. An append response is the exception: it counts only while the heartbeats are suspended. Every
+        // heartbeat gets such a response, so counting all of them would keep the group from ever becoming idle.
         if (quiescence.isQuiescent() || !(message instanceof AppendResponse)) {
             wake();
         }
@@ -409,8 +411,9 @@ public final class RaftCore {
         if (s.election.isLeader() && suffixKept) {
             leader.snapshotCommits(index);
         } else if (s.election.role() != Role.FOLLOWER) {
-            // Step down as candidate or leader. The votes for this member were based on its log, which the snapshot may
-            // now replace. The snapshot may also come from a leader that was elected in the meantime.
+            // Installing the snapshot may replace this member's log, so the member must stop being a candidate or
+            // leader. Other members voted for it after checking the old log, and their votes say nothing about the new
+            // log. The snapshot may even come from another leader that has been elected in the meantime.
             elections.becomeFollower(s.election.term(), null);
         }
         s.installSnapshot(index, term, configuration, suffixKept);

@@ -92,9 +92,9 @@ final class RaftLog {
      * <p>The leader and the follower use this method to skip whole terms when they search for their last common entry
      * (Ongaro, end of 3.5).
      *
-     * <p>For example, suppose that the other member's entry 10 has term 3. Terms never decrease within a log, so its
-     * earlier entries have at most term 3. Local entries up to index 10 with a term above 3 cannot match and are
-     * skipped.
+     * <p>For example, suppose that member A is searching for the last entry that it shares with member B, and learns
+     * that B's entry 10 has term 3. Terms never decrease within a log, so B's entries 1 to 10 all have term 3 or lower.
+     * If A's entries 8 to 10 have term 4, none of them can match, and A continues the search at entry 7.
      */
     long lastIndexNotAbove(long index, long term) {
         long at = Math.min(index, lastIndex);

@@ -29,10 +29,9 @@ final class SnapshotNeed {
     }
 
     void required(long leastIndex) {
-        // leastIndex is the lowest log index that the requested snapshot must cover. Always use the value from the
-        // leader's latest message, even if the value is lower than before. The leader lowers the value when no new
-        // checkpoint can be written, so that an older snapshot can be used. A delayed message may set an outdated
-        // value, but the leader repeats the message, which corrects the value.
+        // The leader's latest message says which index the snapshot must include. Accept that index even if it is lower
+        // than before, because a leader that cannot write a new snapshot settles for an older one. A delayed message
+        // may set an outdated index, but only until the leader repeats its current message.
         leastOfLeader = leastIndex;
         s.workPending = true;
     }

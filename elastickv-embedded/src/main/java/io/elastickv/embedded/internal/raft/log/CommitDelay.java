@@ -24,8 +24,9 @@ final class CommitDelay {
     private static final long MIN_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
     /**
-     * The maximum number of consecutive log writes that skip the delay. The writer thread delays a write to collect
-     * more batches. If no batch arrives during a delay, the next writes skip the delay.
+     * The maximum number of consecutive log writes that skip the delay before a write. The writer thread normally
+     * delays a write briefly, so that one sync covers more batches of records. If no batch arrives during a delay, the
+     * delay was useless, and the next few writes start immediately.
      */
     private static final int MAX_SKIPPED = 64;
 

@@ -204,8 +204,9 @@ public final class GroupLog {
      * {@link LogBatch#published} and ends at record {@code to - 1}. The caller must hold the {@link WriterRole}, which
      * is the right to write to the log.
      *
-     * <p>The call can be repeated after an {@link OutOfMemoryError}, because the batch remembers which record is next
-     * and where that record is in the log ({@link LogBatch#position}).
+     * <p>If this method throws an {@link OutOfMemoryError}, the caller may call it again with the same batch of
+     * records. The second call continues with the record that failed, because the batch tracks how many records are
+     * done and where the next record is stored ({@link LogBatch#position}).
      */
     synchronized void publish(LogBatch batch, int to) {
         while (batch.published < to) {

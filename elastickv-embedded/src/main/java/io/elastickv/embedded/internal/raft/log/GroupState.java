@@ -19,13 +19,14 @@ import org.jspecify.annotations.Nullable;
  * index up to which the group's entries were compacted is then unknown. Until the replay finds a record that states
  * this index, the group is called <em>unanchored</em>.
  *
- * <p>A replay that begins in the middle of the log cannot tell at first whether an absent entry was compacted or lost.
- * The replay therefore accepts gaps until it finds out how far the group was compacted. Afterwards, {@link #settle}
- * checks that only compacted entries are absent.
+ * <p>If the oldest log files have been freed, the replay at startup cannot tell at first whether a missing entry was
+ * compacted or lost. The replay therefore accepts gaps, but only until it finds a record that says how far the group
+ * was compacted. At the end, {@link #settle} checks that every missing entry was compacted.
  *
- * <p>If the replay jumps from entry 10 to entry 20, for example, it discards the entries up to 10. The files with
- * entries 11 to 19 were freed, so those entries had been compacted. Compaction always removes the oldest entries first,
- * so the entries up to 10 had been compacted too.
+ * <p>As long as the replay at startup does not know how far a group was compacted, it takes a gap in the entries for
+ * the result of compaction. For example, if entry 20 follows entry 10, the replay assumes that entries 11 to 19 were
+ * compacted and their files freed. Compaction removes the oldest entries first, so the replay discards the entries up
+ * to 10 as well.
  *
  * <p>This class is not thread-safe.
  */
@@ -43,9 +44,10 @@ final class GroupState {
     /**
      * The index of the first entry. Normally the value is {@code base + 1}, the index after the last compacted entry.
      *
-     * <p>While the log is replayed at startup, the first index can differ from {@code base + 1}. The reason is that
-     * {@code base}, the last compacted index, may not be known yet. If the oldest log files have been freed, the replay
-     * can find entries before the record that sets {@code base}.
+     * <p>While the log files are replayed at startup, the first index may be greater than {@code base + 1}, because
+     * {@code base} (the last compacted index) may not be known yet. For example, if the oldest files have been freed,
+     * the first entry that the replay finds may be entry 20. The first index is then 20, but {@code base} stays 0 until
+     * the replay reaches a record of the group's compaction.
      */
     long firstIndex;
 

@@ -117,8 +117,8 @@ public final class LogBatch {
      * Adds a record that compacts the group's log up to {@code index}, because a durable checkpoint covers those
      * entries. The last compacted index is called the base.
      *
-     * <p>The record also raises the group's commit index to at least {@code index}. If the log is already compacted up
-     * to {@code index}, the record has no effect.
+     * <p>Only committed entries can be compacted, so compacting also raises the group's commit index to at least
+     * {@code index}. Nothing changes if the log is already compacted up to {@code index}.
      *
      * <p>{@code index} and {@code term} identify the last entry that the checkpoint covers. There are two cases:
      *

@@ -215,9 +215,9 @@ final class LogFormat {
      * Returns the mask that is XORed into each record's checksum. The mask is derived from the segment's salt, a random
      * number that changes each time a file is reused.
      *
-     * <p>The mask keeps old records in a reused file from being accepted as new records. If a crash interrupts a write,
-     * an intact old record may lie exactly where a new record was expected. The old record was written with a different
-     * mask, so its checksum does not match.
+     * <p>Mixing a random number into the checksums keeps recovery from accepting old records that remain in a reused
+     * file. If a crash interrupts a write, an intact old record may lie exactly where a new record was expected. The
+     * old record's checksum was computed with a different random number, so the record fails the check.
      */
     static int recordMask(long salt) {
         return Long.hashCode(salt);

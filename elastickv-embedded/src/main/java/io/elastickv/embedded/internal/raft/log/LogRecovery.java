@@ -211,10 +211,10 @@ final class LogRecovery {
             memoryLost = replay.isMemoryLost(bootId);
             boolean tail = checkTail(segment, memoryLost);
             checkComplete(first, segment, replay);
-            // A crash can leave an incomplete write at the end of the segment. Recovery normally erases that write. If
-            // the segment reuses an old file, however, recovery cannot tell the incomplete write from the file's old
-            // contents. Appending to that file is unsafe: a second crash could mix the records of two incomplete writes
-            // at the same offset. After a crash, therefore, start a new segment instead of appending to a reused file.
+            // After a crash, start a new segment if the last segment is in a reused file. The crash may have left an
+            // incomplete write, which recovery cannot tell from the file's old contents and therefore does not erase.
+            // The next write to this file would go to the same offset. If a second crash interrupted that write, a
+            // mixture of records from both writes could pass for one complete write.
             boolean abandon = tail || (segment.header.recycled() && !replay.isClosed());
             if (!abandon && !segment.header.recycled()) {
                 cutOff(segment, file, at);

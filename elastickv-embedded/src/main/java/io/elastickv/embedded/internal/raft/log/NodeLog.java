@@ -174,9 +174,9 @@ public final class NodeLog implements AutoCloseable {
      * <p>If the calling thread cannot write the batches itself, the log's writer thread writes them, and this method
      * returns immediately.
      *
-     * @param starved whether the calling thread is short of CPU time. Such a thread has to wait for a CPU anyway, so
-     *     waiting for the disk costs it little. If true, the thread therefore writes the batches itself even if they
-     *     have many records or the disk is slower than usual.
+     * @param starved whether the calling thread is short of CPU time. If true, the calling thread does the writing even
+     *     if there are many records or the disk is slower than usual, instead of leaving it to the log's writer thread.
+     *     Blocking on the disk costs such a thread little, because it would otherwise spend the time waiting for a CPU.
      * @return whether the calling thread wrote the batches
      */
     public boolean commitHere(boolean starved) {

@@ -10,9 +10,9 @@ import java.util.List;
  * freed, those records are copied to the end of the log. The same write adds a record that names the oldest remaining
  * segment.
  *
- * <p>Freeing segment files is slow, so only the log's dedicated writer thread frees them. The method {@link #written}
- * frees no files, and is therefore not restricted to that thread. Any thread may call the method while holding the
- * right to write to the log (the {@link WriterRole}).
+ * <p>Only the log's background writer thread may use this class, because freeing segment files is slow. The exception
+ * is {@link #written}, which only does bookkeeping. Other threads sometimes write to the log in place of the writer
+ * thread (see {@link WriterRole}), and may call that method while they do.
  */
 final class SegmentRelease {
 
@@ -98,8 +98,9 @@ final class SegmentRelease {
     void shrink() {
         try {
             files.deleteSpares();
-            // Shrinking begins by starting a new segment. Skip that step if an earlier shrink is still waiting for a
-            // Raft group to compact its entries, because yet another segment would only make the log larger.
+            // To shrink the log, switch to a new, small segment file, so that the current file can be deleted along
+            // with the older files. Skip the switch if an earlier shrink is still waiting for a Raft group to compact
+            // its entries. No file can be deleted in that case, so a new file would only make the log larger.
             if (!files.isShrinking()) {
                 if (files.allocateSpare(segments.sequence() + 1)) {
                     segments.startNext();

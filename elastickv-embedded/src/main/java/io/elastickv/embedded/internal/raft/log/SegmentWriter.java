@@ -151,8 +151,9 @@ final class SegmentWriter {
      * Returns whether {@link #writeFrame} may be called again with the same batches after an {@link OutOfMemoryError}.
      * The retry overwrites the partially written data.
      *
-     * <p>A retry is unsafe if the error occurred while syncing or while switching to a new segment file. In those
-     * operations, the {@code OutOfMemoryError} may have hidden an I/O failure.
+     * <p>A write must not be repeated if the {@code OutOfMemoryError} was thrown during a sync or during the switch to
+     * a new segment file. The disk operation itself may have failed, with the memory running out before that failure
+     * could be reported. The content of the disk is then unknown.
      */
     boolean canRepeat() {
         return !undecided;
@@ -199,9 +200,10 @@ final class SegmentWriter {
         boolean left = false;
         try {
             if (mark) {
-                // End this segment with a "continued" record, which says that another segment follows. If the next
-                // segment's file is lost, recovery finds the record and so detects the loss. If the next file exists,
-                // its header says that this segment ends just before the record, so recovery never reads the record.
+                // End this segment with a "continued" record, so that recovery can detect the loss of the next
+                // segment's file. Normally, recovery stops reading just before this record, at the offset that is
+                // stored in the next file's header. Recovery therefore reaches the record only if the next file is
+                // missing.
                 LogBatch continued = new LogBatch(LogBatch.UNAWAITED)
                         .add(new LogBatch.NodeRecord(LogFormat.RECORD_MARK, LogFormat.MARK_CONTINUED, 0, ""));
                 write(List.of(continued), 1, continued.recordsLength());

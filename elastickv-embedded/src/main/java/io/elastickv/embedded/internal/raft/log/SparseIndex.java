@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>4 MiB by all groups together, which share the log
  * </ul>
  *
- * <p>The group's first entry in each segment file is always indexed, and so is any entry that replaces another entry.
- * From one indexed entry to the next, the entries therefore form a simple run: consecutive, never replaced, and in one
- * file.
+ * <p>A group's entry is always indexed if it is the group's first entry in a segment file, or if it overwrites a
+ * conflicting Raft entry. A reader that scans forward from an indexed entry thus has an easy job. Up to the next
+ * indexed entry, the group's entries are in the same file, have consecutive indexes, and do not overwrite each other.
  */
 final class SparseIndex {
 
@@ -49,8 +49,9 @@ final class SparseIndex {
     private final LocationStore store;
 
     /**
-     * The file locations of the newest entries, starting with the last entry that this sparse index lists. Empty once
-     * these locations have been moved to {@link #store}.
+     * The file locations of the newest entries. This sparse index lists only some entries, so this field collects the
+     * location of every entry from the last listed entry onward. When the index lists another entry, the collected
+     * locations move to {@link #store}, and this field is cleared.
      */
     private final EntryLocations.Builder newest = new EntryLocations.Builder();
 

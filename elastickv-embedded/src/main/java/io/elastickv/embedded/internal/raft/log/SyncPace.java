@@ -30,9 +30,9 @@ final class SyncPace {
      * The sync latency that an event loop tolerates when it is short of CPU time. Such an event loop may sync the log
      * itself if the last write and its sync took less than this limit.
      *
-     * <p>An operating system usually grants a CPU quota for periods of 100 ms. An event loop that has used up its quota
-     * must wait for the next period anyway. A loop that is short of CPU time can therefore also afford to wait up to
-     * 100 ms for the disk.
+     * <p>The limit is 100 ms because an operating system usually hands out CPU quota in periods of that length. An
+     * event loop that has used up its quota is suspended until the next period, so it already suffers pauses of up to
+     * 100 ms. Waiting equally long for the disk makes little difference to such a loop.
      *
      * <p>The measured latency of a sync includes any wait for a CPU, so the disk may be faster than it appears.
      */
@@ -43,18 +43,19 @@ final class SyncPace {
      * ({@code 1 / PARTS}). If slow writes take more time than that, {@link #isQuick} returns false, and event loops
      * leave the syncing to the writer thread.
      *
-     * <p>The limit works like a token bucket. Each slow write, on any thread, subtracts its duration from a budget. The
-     * budget regains 1 ms in every {@code PARTS} ms.
+     * <p>The time that slow log writes may take is tracked with a token bucket. Each slow write, on any thread, takes
+     * its duration out of the bucket, and the bucket regains 1 ms in every {@code PARTS} ms. For example, the bucket
+     * needs 200 ms to recover from a write that took 20 ms.
      */
     private static final int PARTS = 10;
 
     /**
-     * The maximum size of the time budget for slow log writes. The duration of each slow write is subtracted from the
-     * budget, and the budget refills over time. While the budget is exhausted, the log's writer thread syncs the log
-     * instead of the event loops.
+     * How much time a burst of slow log writes may take before the disk counts as slow. Each slow write subtracts its
+     * duration from a budget, which gradually refills up to this value. While the budget is used up, event loops
+     * normally leave the syncing of the log to the background writer thread.
      *
-     * <p>A disk that several nodes share stalls a few times per second, for tens of milliseconds each time. This
-     * allowance for slow writes is large enough that event loops keep writing the log themselves after a single stall.
+     * <p>The value is large enough that a single disk stall does not make the disk count as slow. Stalls are normal on
+     * a disk that several nodes share: they occur a few times per second, and last tens of milliseconds each.
      */
     private static final long MAX_SAVED_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 

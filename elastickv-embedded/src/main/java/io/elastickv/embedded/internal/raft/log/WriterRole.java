@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * previous holder writes an atomic reference when it releases the role, and the next holder reads the same reference.
  * That write and read establish a happens-before relationship between the two threads.
  *
- * <p>Thread A may queue work at the moment when thread B releases the writer role. The work is still never overlooked.
- * Each thread makes its own change (a volatile write) before it checks for the other's change (a volatile read), so at
- * least one check succeeds:
+ * <p>Queued work is never overlooked, even if thread A adds the work just as thread B stops writing to the log. A first
+ * adds the work and then checks whether a thread is writing, whereas B first stops writing and then checks for work.
+ * All four steps are volatile accesses, so at least one of the two threads notices the other:
  *
  * <ul>
  *   <li>Thread A queues the work and then calls {@link #wake}. If B has already released the role, that call wakes the

@@ -3,9 +3,12 @@ package io.elastickv.embedded.internal.storage.checkpoint;
 /**
  * The description of one data file in a checkpoint's manifest.
  *
- * <p>A bucket file holds the key-value entries of a range of slots. Within one replica, two bucket files with equal
- * {@code slots} and {@code lastChange} have the same entries. Files of different replicas may still differ, because
- * each replica divides the history of key changes into blocks in its own way (ADR 0046).
+ * <p>A bucket file holds the key-value entries of a range of slots. Two bucket files that one replica wrote have the
+ * same entries if their {@code slots} and {@code lastChange} (the log index of the last write) are equal.
+ *
+ * <p>Bucket files from different replicas can differ even if they cover the same slots at the same log index. The files
+ * include internal entries that store recent changes for watches, and each replica packs those changes into entries in
+ * its own way (ADR 0046).
  *
  * @param kind the type of the file's contents
  * @param number the number from which the file's name is derived; each replica numbers its files independently

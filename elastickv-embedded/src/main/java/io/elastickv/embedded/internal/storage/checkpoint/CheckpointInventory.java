@@ -50,9 +50,9 @@ final class CheckpointInventory {
      * The numbers of the data files that a new checkpoint may reuse. A file qualifies if this process wrote the file
      * from the replica's state, or loaded the replica's state from the file.
      *
-     * <p>A data file from another replica cannot be reused just because it is intact. Replicas may divide the same
-     * history of key changes into different blocks (ADR 0046). A checkpoint that mixed the other replica's blocks with
-     * this replica's blocks would be inconsistent.
+     * <p>A file that was merely downloaded from another replica must not be reused, even if it is intact. Data files
+     * include the recent changes that are stored for watches, and each replica packs those changes into entries in its
+     * own way (ADR 0046). A checkpoint that combined the files of two replicas could therefore be inconsistent.
      */
     private final Set<Long> trusted = ConcurrentHashMap.newKeySet();
 

@@ -164,8 +164,9 @@ public final class CheckpointWrite {
                 source.versionOffset(),
                 source.given(),
                 source.sessionsVersion()));
-        // Meanwhile, a snapshot received from another replica may have become the checkpoint at the same index. In that
-        // case, that checkpoint is the result of this write.
+        // A snapshot from another replica may have been stored at the same log index while these files were being
+        // written. In that case, inventory.publish() has returned that snapshot's checkpoint, which is used instead.
+        // Mark the files as reusable for later checkpoints only if they are the ones written here.
         if (manifest.files().equals(completedFiles)) {
             inventory.trust(manifest);
         }

@@ -51,8 +51,9 @@ final class ChronicleTable {
     private static final class Part {
         final int depth;
         /**
-         * The maps that a resize has replaced but that are not empty yet. They may still hold keys of this
-         * {@code Part}. After a {@code Part} is divided, both halves refer to the same old maps.
+         * The old Chronicle Maps that may still hold some of this part's keys. A resize creates a new map and moves the
+         * entries over gradually, so the old map stays in this list until it is empty. If a resize divides a part in
+         * two, both new parts list the same old maps.
          */
         final List<ChronicleGeneration> older;
         /** The capacity of the next map to create. */

@@ -105,9 +105,10 @@ final class KeyPage {
     static boolean read(Page page, KeyInterval interval, int limit, List<byte[]> into) {
         KeyPage keys = new KeyPage(page, 0);
         keys.seek(interval.from());
-        // A record omits the prefix that its key shares with the previous key. The loop starts without having decoded
-        // that previous key. For the first record, it therefore copies the prefix from interval.from(), which starts
-        // with the same bytes.
+        // A record omits the prefix that its key shares with the previous key. For the first record, the previous key
+        // is unknown, because seek() skipped it without decoding it. Take the prefix from interval.from() instead,
+        // which sorts between the two keys and so has the same prefix. For example, anything between "abc" and "abx"
+        // starts with "ab".
         byte[] previous = interval.from();
         byte[] to = interval.to();
         for (int at = keys.start; at < keys.length; at = keys.end) {
@@ -152,12 +153,10 @@ final class KeyPage {
         int matched = 0;
         for (index = 0; end < length; index++) {
             readRecord(end);
-            // Keys are sorted, and the previous key was less than the search key. "matched" counts the leading bytes
-            // that the previous key has in common with the search key. "shared" counts those that it has in common with
-            // the current key. If shared > matched, the current key is too small as well. If shared < matched, it is
-            // past the search key. Only shared == matched requires comparing bytes. Example: when searching for "abd"
-            // after "abb", matched is 2. "abbx" (shared = 3) is too small, and "ac" (shared = 1) is past the search
-            // key.
+            // The keys are sorted, so a record can often be judged by its "shared" count alone. Suppose that the search
+            // for "abd" has just passed "abb", so "matched" is 2. A record that shares more than 2 bytes with "abb",
+            // such as "abbx", is still too small. A record that shares fewer, such as "ac", is already too large. Bytes
+            // must be compared only if shared == matched.
             if (shared > matched) {
                 continue;
             }

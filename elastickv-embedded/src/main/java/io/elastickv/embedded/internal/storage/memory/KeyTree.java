@@ -380,8 +380,10 @@ final class KeyTree {
     }
 
     /**
-     * Appends the leaves below a node to a list. Sets the separator key of the first leaf to {@code floor}, because a
-     * first child has no valid separator key of its own.
+     * Appends all leaves of the subtree {@code node} to a list, and gives each leaf a valid lower bound for its keys.
+     *
+     * <p>The parameter {@code floor} is the lower bound of the whole subtree, and becomes the bound of the first leaf.
+     * That leaf needs it because the tree keeps no valid bound for the first child of a branch.
      */
     private static void collectLeaves(Node node, byte[] floor, List<Node> into) {
         if (node instanceof Branch branch) {

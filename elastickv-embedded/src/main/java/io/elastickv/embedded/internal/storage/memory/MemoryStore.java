@@ -370,9 +370,9 @@ public final class MemoryStore implements ShardStore {
     /**
      * Returns the current slot table, or throws an exception if this store no longer owns the slot.
      *
-     * <p>This method must read the table before checking that the store owns the slot. In the opposite order, a shard
-     * split could take the slot away right after the check. A call of {@link #clear} could then install a smaller
-     * table, and this method would return a table without the slot.
+     * <p>This method must read the field {@code table} first, and only then check that the store owns the slot. In the
+     * opposite order, a shard split could take the slot away just after the check. {@link #clear} could then install a
+     * new table for the remaining slots, and this method would return a table that lacks the slot.
      */
     private SlotTable tableWith(int slot) {
         SlotTable current = table;

@@ -34,8 +34,9 @@ final class OpenCaptures {
     }
 
     /**
-     * Shares the snapshots in this set with {@code other}, which belongs to a store that takes over some slots. The
-     * snapshots may still refer to those slots.
+     * Passes this store's open snapshots on to a store that takes over some of the slots, as in a shard split. The
+     * snapshots may not have read those slots yet, so the new store must also preserve old values for them.
+     * {@code other} is the new store's set of snapshots.
      */
     void shareWith(OpenCaptures other) {
         other.all = all;

@@ -10,9 +10,9 @@ import java.util.List;
  * slots can belong to different stores. The bucket is closed when the last slot stops using the bucket. This class is
  * thread-safe.
  *
- * <p>A node can hold two copies of one slot, for example while a merge copies the slot between two local shards. The
- * copies have the same keys, so they must not share a bucket. A bucket therefore refuses a second {@link Slot} with the
- * same number.
+ * <p>A bucket refuses a second {@link Slot} object with the same slot number. A node can have two such objects, for
+ * example while a merge copies a slot between two shards on that node. Both objects contain the same keys, so in a
+ * shared hash table they would overwrite each other's entries.
  */
 final class SharedBucket {
 
@@ -61,8 +61,9 @@ final class SharedBucket {
     }
 
     /**
-     * Registers a slot whose store has been closed, so that another store that uses this bucket frees the slot's
-     * entries. Returns false if no other store uses the bucket.
+     * Leaves the cleanup of {@code slot} to the other stores that share this hash table. A store calls this method when
+     * it closes while the slot's entries are still in the table. One of the other stores removes those entries later.
+     * Returns false, and does nothing, if no other store uses the table.
      */
     synchronized boolean tryAddOrphan(Slot slot) {
         if (membersInUse == 0) {

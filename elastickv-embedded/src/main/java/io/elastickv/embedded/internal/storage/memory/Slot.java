@@ -87,8 +87,9 @@ final class Slot implements SlotReader, KeyTree.Pages {
     }
 
     /**
-     * Returns false if the key certainly does not exist, even if the bucket still has an entry for the key. Such an
-     * entry is a leftover of a range delete. If the result is true, the caller can look the key up in the bucket.
+     * Returns false if the key is known not to exist, and true if the caller must look the key up in the hash table.
+     * The check must come before the lookup. A range delete removes its entries from the hash table only later, so a
+     * lookup alone could find a deleted key.
      */
     boolean mayBeLive(byte[] key) {
         return deadKeys == null || keys.contains(key);
@@ -247,9 +248,12 @@ final class Slot implements SlotReader, KeyTree.Pages {
     }
 
     /**
-     * Updates the key counters for the deleted key at position {@code rank} in {@code removed}. If that key belongs to
-     * a map, all of the map's keys in {@code removed} are subtracted from the counters at once. Otherwise only that key
-     * is subtracted. Returns the number of subtracted keys.
+     * Updates the key counters for some of the keys of a range delete, and returns the number of keys that were
+     * handled.
+     *
+     * <p>{@code removed} holds the deleted keys in order, and {@code rank} is the index of the next key to handle. If
+     * that key belongs to a map, all deleted keys of that map are subtracted from the counters at once. Otherwise only
+     * that key is subtracted.
      */
     private long subtractGroupAt(KeyTree removed, long rank) {
         byte[] key = removed.slice(rank, rank + 1).get(0);
@@ -361,9 +365,12 @@ final class Slot implements SlotReader, KeyTree.Pages {
     }
 
     /**
-     * Does one step of freeing this slot. The store must already have called {@link SharedBucket#retireMember}. If
-     * other slots still use the bucket, this slot's entries are removed one by one. Otherwise, closing the bucket frees
-     * all entries at once.
+     * Frees some of the memory of this discarded slot, and must be called repeatedly until it returns true. Before the
+     * first call, the store must report the slot as unused with {@link SharedBucket#retireMember}.
+     *
+     * <p>Several slots can share one hash table. While another slot still uses the table, each call removes a few of
+     * this slot's entries. If no slot uses the table, the entries are left in place, because closing the table frees
+     * them all at once.
      *
      * @return whether the slot is completely freed
      */

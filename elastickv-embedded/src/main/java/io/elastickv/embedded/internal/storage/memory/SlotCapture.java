@@ -36,8 +36,9 @@ final class SlotCapture implements KeyTree.Pages {
     private static final int KEYS_PER_READ = 256;
 
     /**
-     * The maximum number of keys for which the deletion of a key range counts as small. The keys of all small deletions
-     * are copied into one shared tree, so that a lookup need not search a separate tree for each deletion.
+     * The maximum number of keys that the snapshot copies from one range delete. The snapshot must remember all deleted
+     * keys. It copies the keys of small deletes into one common set, so that a lookup does not have to search one set
+     * per delete. For a larger delete, the snapshot keeps a reference to that delete's own set of keys.
      */
     private static final int MAX_COPIED_KEYS = 2048;
 
@@ -63,8 +64,9 @@ final class SlotCapture implements KeyTree.Pages {
     private @Nullable KeyTree newKeys;
 
     /**
-     * The keys that range deletes have removed since the snapshot was opened. All small deletes share the first tree,
-     * and each large delete has its own tree.
+     * The keys that range deletes have removed from the slot since this snapshot was opened, as a list of sorted key
+     * sets. The first element combines the keys of all deletes of up to {@link #MAX_COPIED_KEYS} keys. Each further
+     * element holds the keys of one larger delete.
      */
     private List<KeyTree> deletedRanges = List.of();
 
@@ -79,8 +81,9 @@ final class SlotCapture implements KeyTree.Pages {
             return;
         }
         if (!changed) {
-            // A key above the snapshot's largest key cannot be part of the snapshot, so nothing needs to be saved.
-            // Appending keys to a partition therefore costs the snapshot nothing.
+            // This is the slot's first change since the snapshot was opened, so its largest key is also the snapshot's
+            // largest key. Limit the snapshot to the keys up to that one. Writes to higher keys, such as appends in key
+            // order, then need no copy-on-write work.
             changed = true;
             byte[] largest = slot.keys(KeyInterval.ALL, true, 1).get(0);
             unread = unread.before(Arrays.copyOf(largest, largest.length + 1));

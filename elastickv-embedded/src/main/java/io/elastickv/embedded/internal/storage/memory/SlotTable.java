@@ -25,8 +25,9 @@ final class SlotTable {
     private final AtomicReferenceArray<@Nullable Slot> slots;
 
     /**
-     * The bucket of each slot. The element is null if the slot does not exist, or if a range delete has left entries of
-     * the slot that are not freed yet.
+     * The hash table of each slot, for fast reads that bypass the {@link Slot} object. An element is null if the slot
+     * does not exist. It is also null while the hash table still holds entries that a range delete has removed, because
+     * a direct read could return such a deleted entry.
      */
     private final AtomicReferenceArray<@Nullable Bucket> liveBuckets;
 

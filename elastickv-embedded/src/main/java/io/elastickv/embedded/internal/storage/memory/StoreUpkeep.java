@@ -167,9 +167,11 @@ final class StoreUpkeep {
     }
 
     /**
-     * Frees the memory of the slots that the store no longer uses, when the store closes. A snapshot that still needs
-     * such a slot fails at its next read. If such a slot's entries lie in a bucket (a hash table) that another store
-     * also uses, the other store removes those entries later.
+     * Frees the memory of all slots that are waiting for cleanup. Called when the store closes, so this method does not
+     * wait for open snapshots: a snapshot that still needs one of the slots fails at its next read.
+     *
+     * <p>After a shard split, two stores can share one hash table. If the other store still uses the table, removing
+     * this store's entries from it is left to the other store.
      */
     void freeDiscarded() {
         for (Slot slot = discardedSlots.poll(); slot != null; slot = discardedSlots.poll()) {

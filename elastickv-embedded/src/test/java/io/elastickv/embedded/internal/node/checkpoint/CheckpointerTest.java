@@ -161,8 +161,9 @@ class CheckpointerTest {
         reclaimer.update(Map.of(0, group), 0);
         cluster.store(0).delete(key);
 
-        // Write a first checkpoint, which is small because the value is gone. After the log has been truncated,
-        // recovery depends on this checkpoint if a newer checkpoint is damaged.
+        // Write a first checkpoint, which is small because the value is gone. Reclaiming disk space will later truncate
+        // the log. If a newer checkpoint is then damaged, recovery depends on this first one, so the test expects that
+        // the two share no files.
         checkpointer.request(0);
         checkpointer.poll();
         started().run();

@@ -41,8 +41,9 @@ import org.slf4j.LoggerFactory;
  *       before the last directory is lost.
  * </ul>
  *
- * <p>In some simulated clusters, nodes have joined after the cluster was founded. There, all founding nodes (one or
- * several) may lose their directories while a node that joined later is running.
+ * <p>Some runs also include nodes that joined after the cluster was founded. These runs cover the case in which every
+ * founding node loses its data directory, so that only a running node that joined later still knows the original
+ * cluster.
  *
  * <p>Time is virtual, and the seed determines the whole run.
  */

@@ -363,8 +363,9 @@ class ShardRecoveryTest {
             log.close();
         }
         start(nextBoot);
-        // Recovery must keep reporting the loss, because other replicas may still have the missing entries. Only a
-        // leader's log can show which entries are permanently lost.
+        // Even if the operator accepts data loss (the argument "true"), recovery must still report that this replica's
+        // log may lack entries. Other replicas may have those entries, and the next election must take that into
+        // account. Only the elected leader's log shows which entries are gone for good.
         assertThat(recover(true).restored().memoryLoss()).isEqualTo(new LogLoss(1, true));
         log.close();
         start(nextBoot);

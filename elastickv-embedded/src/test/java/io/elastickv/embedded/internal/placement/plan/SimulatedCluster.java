@@ -84,9 +84,10 @@ final class SimulatedCluster {
     long planNanos;
 
     /**
-     * Lets a simulation have more shards than there are slots, by letting shards use the same slot numbers. The data of
-     * a shard's slot is stored at {@code offset + slot} in the per-slot arrays. This map holds the offset for each
-     * shard id. A missing entry means 0.
+     * Maps a shard's ID to the offset of its slots in the load arrays, such as {@code slotMean}. The load of a slot is
+     * at index {@code offset + slot}, and a shard without an entry has the offset 0. With different offsets, two
+     * simulated shards can use the same slot number. A simulation can thus have more shards than a real cluster has
+     * slots.
      */
     private final Map<Integer, Integer> layers = new HashMap<>();
 

@@ -123,9 +123,10 @@ final class SpreadingTest {
     }
 
     /**
-     * A new node must become the leader of a shard at once, even if the whole cluster's load has just fallen. Normally,
-     * the planner does not move a shard whose load is falling. If the load of every shard has fallen, the planner must
-     * move shards anyway.
+     * Tests that a drop in the whole cluster's load does not keep the planner from giving a new node work. The planner
+     * normally leaves a shard in place while the shard's load is falling, because its hot spot may be about to
+     * disappear. That rule must not apply when the load of all shards falls together. The new node must therefore lead
+     * a shard within seconds.
      */
     @Test
     void aNodeThatJoinsAfterTheThroughputHasFallenLeadsAtOnce() {

@@ -63,9 +63,9 @@ class BallotTest {
     @Test
     void lossesOfDifferentTermsAreCountedSeparately() {
         long more = FORGOT + 2;
-        // The first voter may have lost entries up to term 7, and the second voter up to term 9. Their two votes are
-        // not enough. Suppose that the second and third voters committed an entry of term 8 or 9, and the second voter
-        // lost it. Only the third voter knows of that entry, so the candidate needs the third vote too.
+        // Voter A may have lost entries up to term 7, and voter B up to term 9. Their two votes must not be enough. B
+        // and C could have committed an entry of term 8 or 9 without A, and B could have lost it. Only C would still
+        // have that entry, so the candidate needs C's vote too.
         assertThat(ballot(3, FORGOT, more).elects(LAST_TERM)).isFalse();
         assertThat(ballot(3, FORGOT, more, REMEMBERS).elects(LAST_TERM)).isTrue();
     }

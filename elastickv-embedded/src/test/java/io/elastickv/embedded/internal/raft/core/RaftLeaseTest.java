@@ -136,8 +136,8 @@ class RaftLeaseTest {
         cluster.core("n2").step("n3", request);
         cluster.drain("n2");
         assertThat(cluster.core("n2").term()).isEqualTo(1);
-        // Node n2 has promised not to vote during the leader's lease. Now another message first moves n2 to the new
-        // term. Even then, n2 must refuse to vote.
+        // A follower's promise not to vote during the leader's lease must survive a change of term. Raise n2's term to
+        // 9 with a message that is not a vote request, and then ask for its vote in term 9. n2 must still refuse.
         cluster.core("n2").step("n3", new RaftMessage.VoteResponse(9, false));
         cluster.core("n2").step("n3", request);
         cluster.drain("n2");

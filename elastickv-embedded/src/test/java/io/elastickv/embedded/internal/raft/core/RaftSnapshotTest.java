@@ -271,9 +271,9 @@ class RaftSnapshotTest {
         one.start("n1");
         byte[] marker = {42};
         one.core("n1").markLosses(wallMillis -> Optional.of(marker));
-        // The node has lost entries, and must record the loss in a marker entry when it becomes the leader. The
-        // memoryLost() flag must stay set until the marker is committed. Without the flag, a node that crashed in
-        // between would not know that it still has to write the marker.
+        // A node that has lost log entries must record the loss in the log when it becomes the leader, by appending a
+        // special entry (the marker). memoryLost() must stay true until that entry is committed. If it were cleared
+        // earlier and the node then crashed, the restarted node would not know that the entry still has to be written.
         assertThat(one.core("n1").memoryLost()).isTrue();
 
         one.elect("n1");

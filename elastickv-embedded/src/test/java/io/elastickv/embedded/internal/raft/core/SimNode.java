@@ -137,9 +137,10 @@ final class SimNode {
                 cluster.profile == SimCluster.Profile.POWER_CUTS && (!cluster.faulty || cluster.random.nextInt(4) != 0);
         long last = log.lastIndex();
         int tail = Math.min(log.entries().size(), cluster.random.nextInt(5));
-        // Raft normally does not need a stored commit index, so some simulated restarts forget the index. However, runs
-        // in which all nodes lose power always keep the index. In those runs, a leader can replace committed entries,
-        // and a replica needs its old commit index to detect the replacement.
+        // Some simulated restarts forget the commit index, because Raft normally works without storing it. Restarts in
+        // the POWER_CUTS profile always keep the commit index. In that profile, all nodes lose their unsynced entries
+        // at once and carry on, so Raft's usual guarantee breaks: a new leader may lack committed entries and overwrite
+        // them. A replica can notice that only if it remembers which of its entries were committed.
         boolean remembersCommit = cluster.profile == SimCluster.Profile.POWER_CUTS || cluster.random.nextBoolean();
         core = new RaftCore(
                 config,

@@ -325,8 +325,9 @@ class LogCompactionTest {
      * Checks that stale records cannot make a partly written (torn) log frame look complete. Stale records come from an
      * earlier use of the file or from an earlier torn frame.
      *
-     * <p>In this test, all log frames have the same layout, which is the worst case. If a partly written frame lacks a
-     * record, a stale record from an earlier write starts exactly where the missing record belongs.
+     * <p>This test makes stale records as hard to detect as possible, by giving all log frames the same layout. The log
+     * reuses old files, so a frame that is only partly written can leave the file's old records in place. With
+     * identical layouts, an old record starts exactly where a missing new record belongs, and could be mistaken for it.
      *
      * <p>On every start, the log writes one extra frame. That frame does not disturb the alignment, because it is
      * exactly as long as one record.

@@ -257,8 +257,10 @@ class LogMemoryTest {
         assertThat(log.group(3).memoryLost())
                 .as("the loss flag of a group that never stored anything")
                 .isFalse();
-        // The log must keep reporting that the power cut may have lost entries. Check this after a kill, a clean close
-        // and a switch to fsync. Check it also after the segment that recorded the loss has been freed.
+        // The log has set the flag memoryLost(), because the simulated power cut above may have destroyed unsynced
+        // entries. Check that the flag survives a process kill, a clean close, and reopening the log with
+        // Durability.FSYNC. The 30 writes make the log free the segment file that first stored the flag, and the flag
+        // must survive that too.
         files = files.afterKill();
         log = NodeLog.open(options(files, "b"));
         assertThat(log.group(1).memoryLost()).isTrue();

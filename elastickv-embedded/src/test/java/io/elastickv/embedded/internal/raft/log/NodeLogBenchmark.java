@@ -25,8 +25,8 @@ import java.util.stream.Stream;
  * two ways:
  *
  * <ul>
- *   <li>In the mode "batches", all N records form one batch, as in a Raft group under load. Each sync of the log then
- *       covers N records, just like each sync of the plain loop.
+ *   <li>The benchmark mode "batches" submits all N records to the log as one batch, as a busy Raft group does. The log
+ *       then syncs once per N records, as often as the plain file-appending loop with which the log is compared.
  *   <li>In the mode "singly", each record is its own batch, and is submitted as soon as an earlier record completes.
  *       The log must then group the records itself, and each sync covers the records that are waiting.
  * </ul>

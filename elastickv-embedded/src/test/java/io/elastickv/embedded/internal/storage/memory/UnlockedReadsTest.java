@@ -144,8 +144,9 @@ class UnlockedReadsTest {
     }
 
     /**
-     * A read overlaps with a split that moves the read's slot away, followed by a clear. The clear replaces the store's
-     * slot table with a smaller table that no longer includes the slot.
+     * A read must report that its slot has moved, even if the store loses all trace of the slot during the read. While
+     * one thread reads, the test splits the slot off into another store, and then calls {@code clear()} on the original
+     * store. That call replaces the store's table of slots with a smaller table that has no place for the slot.
      */
     @Test
     void aReadThatOverlapsWithASplitAndAClearReportsThatTheSlotHasMoved() {
