@@ -148,10 +148,11 @@ public final class BenchmarkMain implements Callable<Integer> {
             arity = "0..*",
             split = ",",
             paramLabel = "PART",
-            description = "Measures transactions, locks, functions and watches under contention. The parts are "
-                    + "transfers, lock, waiters, one-slot, cross-slot, watch and plain; by default, all parts run. "
-                    + "With --against, the other build runs the baselines of cross-slot and plain. Changes the "
-                    + "defaults to --rounds " + CONTENTION_ROUNDS + ", --seconds " + CONTENTION_SECONDS
+            description = "Measures transactions, locks, functions and watches under contention. PART selects the"
+                    + " benchmarks to run: transfers, lock, waiters, one-slot, cross-slot, watch or plain. By"
+                    + " default, all of them run. If --against names another build, the 'cross-slot' and"
+                    + " 'plain' benchmarks use that build as their baseline. This option changes the defaults"
+                    + " to --rounds " + CONTENTION_ROUNDS + ", --seconds " + CONTENTION_SECONDS
                     + " and --warmup " + CONTENTION_WARMUP_SECONDS
                     + ".")
     private @Nullable List<ContentionRun.Part> contention;

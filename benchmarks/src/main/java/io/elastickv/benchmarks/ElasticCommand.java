@@ -62,8 +62,9 @@ final class ElasticCommand implements Callable<Integer> {
     @Option(
             names = "--rate",
             paramLabel = "N",
-            description = "For hot-shard, split and pauses: the maximum operations per second, which leaves spare "
-                    + "CPU capacity. Latency is measured from each operation's scheduled start.")
+            description = "Limits the load to N operations per second, so that CPU capacity is left to spare."
+                    + " Applies to the scenarios hot-shard, split and pauses. Latency is measured from each"
+                    + " operation's scheduled start.")
     private double rate = Double.POSITIVE_INFINITY;
 
     @Option(
@@ -78,11 +79,11 @@ final class ElasticCommand implements Callable<Integer> {
             names = "--spread-load",
             paramLabel = "WHEN",
             defaultValue = "when-saturated",
-            description = "For hot-shard, moving-hot-spot, hot-key, join and speedup: when the cluster spreads load. "
-                    + "when-saturated acts only if "
-                    + "one node is saturated while another has spare capacity, which rarely happens without "
-                    + "--quota. when-uneven acts on any uneven load, so it shows the cluster's reaction without"
-                    + " --quota. Default: ${DEFAULT-VALUE}")
+            description = "Sets when the cluster moves load between nodes. With 'when-saturated', load moves only"
+                    + " if one node is saturated while another has spare capacity, which rarely happens unless"
+                    + " --quota limits the nodes' CPU time. With 'when-uneven', load moves whenever it is"
+                    + " uneven, so the cluster reacts even without a CPU limit. Applies to the scenarios"
+                    + " hot-shard, moving-hot-spot, hot-key, join and speedup. Default: ${DEFAULT-VALUE}")
     private LoadSpreading spreading = LoadSpreading.WHEN_SATURATED;
 
     @Option(
@@ -128,7 +129,8 @@ final class ElasticCommand implements Callable<Integer> {
 
     @Option(
             names = "--proportional",
-            description = "For speedup: applies --load to the first size, and scales it with the number of nodes.")
+            description = "Scales the load in proportion to the number of nodes. The first cluster in --sizes gets"
+                    + " the load that --load specifies. Applies to the speedup scenario.")
     private boolean proportional;
 
     @Option(

@@ -35,8 +35,9 @@ final class StorageCommand implements Callable<Integer> {
             split = ",",
             paramLabel = "N",
             defaultValue = "300000,3000000",
-            description = "The numbers of entries. The ratio divides the figure for the last size by the figure for "
-                    + "the first. Default: ${DEFAULT-VALUE}")
+            description = "The store sizes to measure, as numbers of entries. The output's Ratio column shows the"
+                    + " result for the last size divided by the result for the first size. Default:"
+                    + " ${DEFAULT-VALUE}")
     private List<Integer> sizes = List.of();
 
     @Option(
@@ -59,8 +60,8 @@ final class StorageCommand implements Callable<Integer> {
             names = "--rounds",
             paramLabel = "N",
             defaultValue = "5",
-            description = "The maximum number of rounds of each row. The table shows the cheapest round. Default: "
-                    + "${DEFAULT-VALUE}")
+            description = "The maximum number of times that each measurement runs. The output shows the lowest cost"
+                    + " that was measured. Default: ${DEFAULT-VALUE}")
     private int rounds = 5;
 
     @Option(

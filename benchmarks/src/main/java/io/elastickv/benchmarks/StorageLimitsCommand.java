@@ -49,8 +49,10 @@ final class StorageLimitsCommand implements Callable<Integer> {
             names = "--settle",
             paramLabel = "S",
             defaultValue = "40",
-            description = "How many seconds the node gets to release memory and disk space after the deletion. It "
-                    + "gets a quarter of this time after large values are written. Default: ${DEFAULT-VALUE}")
+            description = "How many seconds to wait before measuring, so that the node can release memory and disk"
+                    + " space. The 'delete' scenario waits this long after deleting all entries. The"
+                    + " 'large-values' scenario waits a quarter of this time after writing its values. Default:"
+                    + " ${DEFAULT-VALUE}")
     private int settleSeconds = 40;
 
     @Option(

@@ -26,12 +26,12 @@ import picocli.CommandLine.ScopeType;
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
             " 0:success",
-            " 1:get, delete: the key does not exist; force-unlock: the lock has no holder",
+            " 1:the key does not exist (for get and delete), or the lock has no holder (for force-unlock)",
             " 2:the command line or the request is invalid",
             " 3:not applied: no leader or majority was reached in time, the cluster is overloaded, or a"
                     + " file could not be"
                     + " written",
-            " 4:unknown: a write may or may not have been applied",
+            " 4:the outcome is unknown: a write may or may not have been applied",
         })
 public final class Client implements Callable<Integer> {
 

@@ -109,7 +109,11 @@ final class PlacementCommands {
         public Integer call() {
             session.admin().mergeShards(shard, waiting.atMost());
             session.output()
-                    .result(Json.of("shard", shard), "shard " + shard + " has the slots of the shard that followed it");
+                    .result(
+                            Json.of("shard", shard),
+                            "shard " + shard
+                                    + " was merged with the shard that owned the next higher slots, and now owns"
+                                    + " those slots too");
             return ExitCode.OK;
         }
     }

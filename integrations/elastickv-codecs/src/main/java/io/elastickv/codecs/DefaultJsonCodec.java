@@ -159,8 +159,10 @@ final class DefaultJsonCodec<T> implements Codec<T> {
             return withMatchingVersion(codec -> codec.encodeKey(key));
         }
         if (!Arrays.equals(annotated, stored.toByteArray())) {
-            warnOnce("The Jackson 3 annotations are not applied to keys, so that existing entries are still found."
-                    + " A masked field of a key is stored in clear. To avoid that, use a hash of the field.");
+            warnOnce("Jackson 3 annotations are ignored when keys are encoded, because applying them would change"
+                    + " the keys' bytes, and existing entries would no longer be found. A key field is therefore"
+                    + " stored in clear text even if an annotation is meant to mask it. If a field is sensitive, put"
+                    + " a hash of its value in the key instead.");
         }
         return stored;
     }

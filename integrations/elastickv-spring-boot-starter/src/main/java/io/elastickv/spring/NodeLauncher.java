@@ -97,7 +97,9 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
         CloudPlatform platform = CloudPlatform.getActive(environment);
         if (allowed == null && !test && platform != null && platform != CloudPlatform.NONE) {
             throw new IllegalArgumentException("no node is configured, and the application runs on " + platform
-                    + ", where separate development nodes would let every instance hold the same lock. "
+                    + ". A standalone development node is not started there by default, because each application"
+                    + " instance would form its own cluster, and several instances could then hold the same lock at"
+                    + " once. "
                     + HOW_TO_FORM_A_CLUSTER + " To start a development node anyway, set elastickv.development=true.");
         }
     }

@@ -218,7 +218,8 @@ final class BackupReader implements AutoCloseable {
         if (BackupFormat.crc(crc, bytes, 0, length) != expectedCrc) {
             throw damaged(
                     at,
-                    what + " does not match its checksum: the damage is in the " + length + " bytes from this offset");
+                    what + " does not match its checksum: the damage is in the " + length
+                            + " bytes that start at offset " + at);
         }
         return bytes;
     }

@@ -369,7 +369,8 @@ final class CutTaker {
         for (int slot = 0; slot < KeySlot.COUNT; slot++) {
             if (owners[slot] != 1) {
                 problem = "slot " + slot + " is owned by " + (owners[slot] == 0 ? "none" : "more than one")
-                        + " of the frozen shards because a split or merge is in progress";
+                        + " of the shards that paused their writes for the backup, because a split or merge is in"
+                        + " progress";
                 return false;
             }
         }

@@ -212,8 +212,8 @@ public final class ByteReader {
 
     private int atMost(long value, int max) {
         if (value < 0 || value > max) {
-            throw new MalformedMessageException(
-                    Long.toUnsignedString(value) + " before offset " + source.position() + ": must be at most " + max);
+            throw new MalformedMessageException("the number that ends before offset " + source.position() + " is "
+                    + Long.toUnsignedString(value) + ", but must be at most " + max);
         }
         return (int) value;
     }

@@ -244,7 +244,8 @@ public final class MemoryGuard {
                     + " container.";
         }
         return reaches(storedOnHeap.getAsLong(), heapBytes)
-                ? "The entries are off heap, but the counters of the maps and other data on the heap have reached the "
+                ? "The entries are stored off heap, but per-map counters and other data that stays on the"
+                        + " heap have filled the "
                         + (heapBytes >> 20) + " MiB of the heap that data may use. Use fewer maps, add nodes, or"
                         + " raise -Xmx."
                 : null;

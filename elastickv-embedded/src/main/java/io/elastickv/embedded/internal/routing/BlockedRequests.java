@@ -64,11 +64,11 @@ final class BlockedRequests<R> implements Completion<R> {
         if (deadlineNanos - scheduler.nanoTime() > pauseNanos) {
             scheduler.after(pauseNanos, this::send);
         } else {
-            failure(new UnavailableException(
-                    "slot " + blocker.slot() + ": a key is locked by a transaction that was not committed or aborted in"
-                            + " time; the outcome of the transaction is stored in its primary slot, so"
-                            + " check that the shard of slot "
-                            + blocker.transaction().primarySlot() + " is available, and retry"));
+            failure(new UnavailableException("slot " + blocker.slot()
+                    + ": a key is locked by a transaction that was not committed or aborted in time. The"
+                    + " outcome of that transaction is stored in slot "
+                    + blocker.transaction().primarySlot()
+                    + ". Check that the shard that owns that slot is available, and retry"));
         }
     }
 

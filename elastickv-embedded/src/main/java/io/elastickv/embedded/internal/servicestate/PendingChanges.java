@@ -31,8 +31,8 @@ final class PendingChanges {
          * <ul>
          *   <li>A history that packs several changes into one stored entry needs them ordered by position. The sort key
          *       is {@link KeyChange#position}.
-         *   <li>A history that stores each change separately needs them in their original order, as in cluster
-         *       version 2. The sort key is a constant, so sorting leaves that order intact.
+         *   <li>A history that stores each change separately needs them in their original order, as in cluster version
+         *       2. The sort key is a constant, so sorting leaves that order intact.
          * </ul>
          */
         ChangePosition order() {

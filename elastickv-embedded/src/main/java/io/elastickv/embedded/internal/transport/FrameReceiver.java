@@ -164,10 +164,11 @@ final class FrameReceiver implements NodeTcp.Listener {
             if (foreignClusterWarnings.pass(context.nanos())) {
                 log.warn(
                         "{}: dropping messages from {} at {}: the sender belongs to the cluster {}, but"
-                                + " this node belongs to the cluster {}. Check the seed lists. If they are correct,"
-                                + " one of the two nodes lost its data directory and founded an empty cluster"
-                                + " because it could not reach a member. To make the founder of the empty cluster"
-                                + " rejoin, restart it with an empty directory while the other node is up",
+                                + " this node belongs to the cluster {}. Check the seed lists of both nodes. If the"
+                                + " lists are correct, either the sender or this node lost its data directory, could"
+                                + " not reach its original cluster, and founded an empty cluster. In that case, keep"
+                                + " the node of the original cluster running, and restart the node that lost its data"
+                                + " with an empty directory so that it rejoins",
                         context.nodeName(),
                         received.name(bytes),
                         from,

@@ -286,7 +286,7 @@ class CutTakerTest {
         assertThatThrownBy(this::take)
                 .isInstanceOf(ExportFailedException.class)
                 .hasMessageContaining("in 5 attempts")
-                .hasMessageContaining("slot 7000 is owned by none of the frozen shards");
+                .hasMessageContaining("slot 7000 is owned by none of the shards that paused");
         assertThat(asked).noneMatch(call -> call.startsWith("release"));
         assertThat(asked).filteredOn(call -> call.equals("end 1 at n1")).hasSize(5);
         ShardRoute child = new ShardRoute(7, 2, right, List.of("n0", "n1", "n2"));
@@ -301,7 +301,8 @@ class CutTakerTest {
         child.learn(1, "n0");
         shards.add(child);
         leaders = (node, method, request) -> request.shard() == 7 ? standing(7, child.slots()) : granted(request);
-        assertThatThrownBy(this::take).hasMessageContaining("slot 7000 is owned by more than one of the frozen shards");
+        assertThatThrownBy(this::take)
+                .hasMessageContaining("slot 7000 is owned by more than one of the shards that paused");
         assertThat(asked).noneMatch(call -> call.startsWith("release"));
     }
 

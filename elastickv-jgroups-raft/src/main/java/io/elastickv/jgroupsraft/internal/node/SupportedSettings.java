@@ -35,7 +35,8 @@ final class SupportedSettings {
         if (config.network().contacts().founder() != null) {
             throw new IllegalArgumentException(
                     "founder = " + config.network().contacts().founder()
-                            + ": with the jgroups-raft engine, the members " + settings.members() + " found the cluster"
+                            + ": the jgroups-raft engine does not support this setting, because the cluster is"
+                            + " created by the members " + settings.members()
                             + REMEDY);
         }
         if (config.consensus().maxVersion() < ClusterVersion.CURRENT) {

@@ -81,8 +81,9 @@ final class Consensus {
                             + ". Restore the unreadable files from a copy, or import a backup into an empty node."
                             + (log.members().isFounded()
                                     ? ""
-                                    : " If members were added later, they do have a copy: start this node with an"
-                                            + " empty directory, and with join(...) instead of seeds(...)."));
+                                    : " However, if other members were added after the cluster was created,"
+                                            + " those members have a copy of the state. In that case, start this node"
+                                            + " with an empty directory, and with join(...) instead of seeds(...)."));
         }
         snapshots = new Snapshots(this);
         following = new Following(this);

@@ -193,7 +193,8 @@ public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
     @Override
     public RAFT logUseFsync(boolean fsync) {
         if (!fsync) {
-            throw refused("Switching off fsync", "Acknowledged writes would be lost in a power failure.");
+            throw refused(
+                    "Switching off fsync", "Without fsync, acknowledged writes would be lost in a power failure.");
         }
         return this;
     }

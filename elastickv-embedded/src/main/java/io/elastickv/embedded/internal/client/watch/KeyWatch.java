@@ -113,8 +113,9 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
         }
         if (options.start != null && !options.start.ranges().isEmpty()) {
             throw new IllegalStateException(
-                    "the watch starts at a cursor of a watch without previous values; call withPreviousValues() first,"
-                            + " and pass one of its own cursors to from(cursor)");
+                    "withPreviousValues() cannot be called after from(cursor), because that cursor came"
+                            + " from a watch that does not report previous values. Call withPreviousValues() first,"
+                            + " then call from(cursor) with a cursor from a watch that reports previous values");
         }
         BiConsumer<? super Change<K, V>, ? super Exception> handler = options.listenerErrors;
         BiConsumer<Change<K, ValueChange<V>>, Exception> adapted = handler == null

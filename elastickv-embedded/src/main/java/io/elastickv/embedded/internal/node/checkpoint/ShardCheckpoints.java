@@ -143,8 +143,8 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         if (held.index() != index) {
             long heldIndex = held.index();
             held.close();
-            throw new IllegalStateException(
-                    GroupName.of(group) + ": the state is as of entry " + heldIndex + ", expected " + index);
+            throw new IllegalStateException(GroupName.of(group) + ": cannot write a checkpoint at log index " + index
+                    + ", because the captured state is at log index " + heldIndex);
         }
         return new OwnCapture(held, term, configuration);
     }

@@ -346,7 +346,9 @@ public final class SlotMoves {
                         answer.accept(Answer.done("there is nothing to delete"));
                     } else if (given.epoch() != epoch) {
                         answer.accept(Answer.refused(
-                                "the shard holds other slots, which were given away in epoch " + given.epoch()));
+                                "cannot delete the data of the slots that the shard handed over in epoch " + epoch
+                                        + ", because the data that awaits deletion is from a different handover, in"
+                                        + " epoch " + given.epoch()));
                     } else {
                         owners.propose(
                                 host,

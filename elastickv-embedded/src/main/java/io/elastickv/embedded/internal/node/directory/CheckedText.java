@@ -69,10 +69,11 @@ public final class CheckedText {
                     "file " + file + ": has format '" + first + "', but this version of the library reads '" + header
                             + "'; use the version of the library that wrote it, or a newer one");
         }
-        throw new IllegalStateException("file " + file + ": starts with '"
-                + (first.length() > 40 ? first.substring(0, 40) + "..." : first) + "', but expected '" + header
-                + "' and a checksum that matches; the file was written by another version of the library,"
-                + " or is damaged: "
+        throw new IllegalStateException("file " + file + ": the header or the checksum is wrong. The file starts with '"
+                + (first.length() > 40 ? first.substring(0, 40) + "..." : first) + "', and a valid file starts with '"
+                + header
+                + "' and ends with a matching checksum. The file was written by another version of the library, or is"
+                + " damaged: "
                 + remedy);
     }
 

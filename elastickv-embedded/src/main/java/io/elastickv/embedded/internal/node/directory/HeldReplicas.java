@@ -124,8 +124,8 @@ public record HeldReplicas(
     private HeldReplicas with(int shard, ReplicaKey key, SortedMap<Integer, SplitOrigin> newOrigins) {
         if (held.containsKey(shard) || wasRemoved(shard, key)) {
             throw new IllegalArgumentException("shard " + shard + ": cannot add replica " + key.text()
-                    + " because the shard already has a replica on this node, or the replica to add was"
-                    + " removed earlier: " + this);
+                    + " to this node. Either the node already has a replica of the shard, or this replica was removed"
+                    + " from the node earlier. The node's replica records are: " + this);
         }
         SortedMap<Integer, ReplicaKey> more = new TreeMap<>(held);
         more.put(shard, key);

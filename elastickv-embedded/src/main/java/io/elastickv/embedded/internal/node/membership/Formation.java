@@ -252,10 +252,10 @@ final class Formation {
             return "no cluster was found: none of " + seeds + " reports that it belongs to a cluster";
         }
         if (!remembering.isEmpty()) {
-            return "the cluster of the nodes at " + remembering
-                    + " knows this node with another data directory, and has not yet"
-                    + " noticed that the old directory is gone."
-                    + " If that cluster is no longer needed, stop its nodes and restart this node";
+            return "the nodes at " + remembering
+                    + " belong to a cluster that still lists this node as a member with a different data directory."
+                    + " This node can rejoin once that cluster has noticed that the old directory is gone. If that"
+                    + " cluster is no longer needed, stop its nodes and restart this node";
         }
         if (disagreement != null) {
             return "the cluster has not formed: " + disagreement;

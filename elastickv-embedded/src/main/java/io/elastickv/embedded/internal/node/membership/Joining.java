@@ -104,7 +104,8 @@ final class Joining {
             case DONE -> {
                 ClusterLayout layout = ClusterLayout.ofText(answer.text());
                 if (left.test(layout)) {
-                    again(address + " belongs to the cluster " + layout.clusterIdText() + ", which was abandoned");
+                    again("the node at " + address + " belongs to the cluster " + layout.clusterIdText()
+                            + ", which was abandoned: this node has left that cluster and will not join it again");
                 } else if (finish()) {
                     joined.accept(layout);
                 }

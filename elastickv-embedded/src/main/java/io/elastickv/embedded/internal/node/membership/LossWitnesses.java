@@ -100,10 +100,10 @@ final class LossWitnesses {
                 if (groups.contains(replica.group()) && (listed == null || listed.leads())) {
                     return new Objection(
                             true,
-                            "lost nodes " + new TreeSet<>(lostNodes) + ": node " + survivor.getKey()
-                                    + " knows a leader of " + GroupName.of(replica.group())
-                                    + ", so at least one of them is not lost. Check the network and the TLS settings"
-                                    + " between this node and them");
+                            "nodes " + new TreeSet<>(lostNodes) + " were declared lost, but node " + survivor.getKey()
+                                    + " still knows a leader of " + GroupName.of(replica.group())
+                                    + ", so at least one of those nodes is not lost. Check the network and the TLS"
+                                    + " settings between this node and the nodes that were declared lost");
                 }
                 confirmed |= groups.contains(replica.group());
             }

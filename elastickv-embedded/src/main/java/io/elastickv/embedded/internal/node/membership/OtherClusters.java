@@ -90,13 +90,14 @@ public final class OtherClusters {
         }
         abandonment.leave(
                 own,
-                "this node belongs to cluster " + other.clusterIdText() + ", according to node " + hello.name() + " at "
-                        + hello.address()
-                        + ". This node lost its data directory and founded an empty cluster"
-                        + " while no member was reachable. Restart this node to rejoin the original cluster."
-                        + " The node's current data is kept in "
+                "this node lost its data directory and founded an empty cluster by mistake, because no"
+                        + " member of its original cluster was reachable. Node " + hello.name() + " at "
+                        + hello.address() + " now reports that this node belongs to cluster " + other.clusterIdText()
+                        + ", the original cluster. Restart this node to rejoin the original cluster. The node's"
+                        + " current data is kept in "
                         + directory.leftBehind(own)
-                        + ". If the original cluster is no longer needed, stop its nodes first");
+                        + ". If the original cluster is no longer needed, stop that cluster's nodes before you"
+                        + " restart this node");
     }
 
     /**

@@ -168,13 +168,14 @@ public final class NodeCheckpoints {
                     config.name(),
                     waiting,
                     config.storage().acceptMemoryLoss()
-                            ? "can elect no leader, because nodes that are down may have the missing"
-                                    + " writes. Setting acceptMemoryLoss() is not enough in this case. Start those"
-                                    + " nodes, or let the cluster continue without them (ClusterAdmin.goOnWithout)"
-                            : "have replicas on this node that take part in no election until they have"
-                                    + " recovered the writes from their leaders. If all machines of the cluster"
-                                    + " restarted, no leader has the writes. In that case, start all nodes once"
-                                    + " with acceptMemoryLoss()");
+                            ? "cannot elect a leader, because nodes that are down may still have the writes"
+                                    + " that this node lost. Setting acceptMemoryLoss() is not enough in this case."
+                                    + " Start those nodes, or let the cluster continue without them"
+                                    + " (ClusterAdmin.goOnWithout)"
+                            : "have replicas on this node that will not take part in elections until they"
+                                    + " have recovered the lost writes from their leaders. If all machines of the"
+                                    + " cluster restarted, no leader has those writes. In that case, start all nodes"
+                                    + " once with acceptMemoryLoss()");
         }
     }
 }

@@ -194,9 +194,10 @@ final class ReplicaReopener {
      */
     private void startOver(int shard, HistoryReplacedException replaced) {
         LOG.warn(
-                "node {}: {} lost writes that were only in memory, and the loss was accepted. The group has"
-                        + " continued without some log entries that this replica"
-                        + " still has: {}. The replica discards its data and fetches the state of its leader",
+                "node {}: other replicas of {} lost writes that were only in memory. The loss was accepted,"
+                        + " and the Raft group continued without those log entries. This node's replica still has the"
+                        + " entries, so its data no longer matches the group's: {}. This replica now discards its"
+                        + " data and fetches the leader's state",
                 self,
                 GroupName.of(shard),
                 replaced.getMessage());

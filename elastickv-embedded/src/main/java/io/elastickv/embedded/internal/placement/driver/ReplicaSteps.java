@@ -120,7 +120,8 @@ final class ReplicaSteps implements Steps {
             }
             case REFUSED ->
                 StepResult.failed(
-                        why + "; the removal of the new replica was refused: " + answer.text(),
+                        why + "; the operation could not be rolled back, because the request to remove the newly"
+                                + " added replica was refused: " + answer.text(),
                         edit -> Steps.stampFailure(edit, task.shard(), context.now()));
             default -> StepResult.STAY;
         };

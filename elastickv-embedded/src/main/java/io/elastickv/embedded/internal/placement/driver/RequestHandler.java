@@ -296,8 +296,10 @@ final class RequestHandler {
             return;
         }
         if (settings.version() == ClusterVersion.FIRST) {
-            throw RefusedException.temporary("the cluster is still on the first release, which cannot hold upgrades;"
-                    + " start the updated nodes with maxClusterVersion(1) instead");
+            throw RefusedException.temporary(
+                    "the upgrade cannot be put on hold, because the cluster still runs at the version of the first"
+                            + " release, which lacks that feature. To keep the cluster at that version, start the"
+                            + " updated nodes with maxClusterVersion(1) instead");
         }
         edit.put(settings.withUpgradeHeld(hold.held()));
         decisions.add(hold.held() ? "upgrades are held" : "upgrades are no longer held");

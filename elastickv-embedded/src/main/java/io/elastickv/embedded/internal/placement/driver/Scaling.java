@@ -232,7 +232,8 @@ public final class Scaling {
 
     private String figures() {
         double utilisation = load / (policy.operationsPerNode() * active.size());
-        return Math.round(load) + " operations/s on " + active.size() + " nodes are " + Math.round(utilisation * 100)
-                + " % of their capacity against a target of " + Math.round(policy.targetUtilisation() * 100) + " %";
+        return "a load of " + Math.round(load) + " operations/s on " + active.size() + " nodes has used "
+                + Math.round(utilisation * 100) + " % of their capacity (the target is "
+                + Math.round(policy.targetUtilisation() * 100) + " %)";
     }
 }

@@ -202,8 +202,8 @@ final class SplitSteps implements Steps {
                 .orElse(null);
         if (leader == null || subject == null) {
             return StepResult.done(
-                    "the shard is split, but the leadership was not transferred because"
-                            + " no shard owns exactly the requested slots",
+                    "the shard was split, but the requested node was not made the leader of the split-off"
+                            + " slots, because no shard's slot range matches the requested range exactly",
                     edit -> {});
         }
         Answer answer = attempt.recordAnswer(context.actions().transfer(subject.id(), leader), context.now());

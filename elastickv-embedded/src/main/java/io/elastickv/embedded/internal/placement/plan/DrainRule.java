@@ -46,7 +46,8 @@ final class DrainRule {
                 planning.recordNotDone(
                         RULE,
                         "node " + nodes.name(node),
-                        "the node's replicas move after its leaderships are transferred; " + leading + " are left");
+                        "the draining node's replicas will move only after other nodes have taken over as"
+                                + " leaders; the node still leads " + leading + " shards that must be handed over");
             } else {
                 moveReplicas(node);
             }

@@ -297,8 +297,10 @@ final class LeaderBalance {
                 : nodes.name(from) + " carries " + Descriptions.share(measure.ofNode[from] / measure.mean)
                         + " times the mean "
                         + measure.unit + " and " + nodes.name(bestTo) + " carries "
-                        + Descriptions.share(measure.ofNode[bestTo] / measure.mean) + "; the transfer shifts "
-                        + Descriptions.share(measure.ofShard[bestShard] / measure.mean);
+                        + Descriptions.share(measure.ofNode[bestTo] / measure.mean)
+                        + " times the mean; transferring this shard's leadership shifts "
+                        + Descriptions.share(measure.ofShard[bestShard] / measure.mean)
+                        + " times the mean between them";
         add(bestShard, bestTo, figures);
     }
 

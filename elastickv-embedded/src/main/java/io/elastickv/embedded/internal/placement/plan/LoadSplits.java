@@ -72,7 +72,10 @@ final class LoadSplits {
         ShardState state = shards.state(shard);
         SplitPoint point = SplitPoint.ofPart(state.slots(), shards.load(shard).slots(), part);
         if (point == null) {
-            refuse(shard, "no range of the shard's slots has the part of the load that another node can take");
+            refuse(
+                    shard,
+                    "the shard is not split, because no split point would separate about as much load as another"
+                            + " node can take over");
             return;
         }
         Shift first = new Shift(shard, pieces.get(0).from(), pieces.get(0).to(), point.part());
@@ -93,10 +96,11 @@ final class LoadSplits {
         String percent = Descriptions.percent(point.part());
         return "the shard carries " + Descriptions.share(shards.costOn(first.shard(), first.from()) / mean)
                 + " times the mean load of a node and " + nodes.name(first.from()) + " carries "
-                + Descriptions.share(nodes.load[first.from()] / mean) + "; "
+                + Descriptions.share(nodes.load[first.from()] / mean) + " times the mean; "
                 + (point.isolated() >= 0
-                        ? "slot " + point.isolated() + " is isolated with " + percent + " of its load"
-                        : "the new shard gets " + percent + " of its load")
+                        ? "slot " + point.isolated() + " gets a shard of its own, with " + percent
+                                + " of the original shard's load"
+                        : "the new shard gets " + percent + " of the original shard's load")
                 + (handsOver ? "; " + nodes.name(first.to()) + " will lead the new shard" : "");
     }
 }

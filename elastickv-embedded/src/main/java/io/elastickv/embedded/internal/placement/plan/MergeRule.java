@@ -174,7 +174,7 @@ final class MergeRule {
         long since =
                 Math.max(shards.load(left).coldSinceMillis(), shards.load(right).coldSinceMillis());
         String load = since == ShardLoad.NOT_COLD || planning.now - since < settings.coldMillis()
-                ? " are two of " + remaining + " shards, have very little of the load,"
+                ? " carry very little of the load of the " + remaining + " shards"
                 : " have each had less than " + Descriptions.count(settings.coldOpsPerSecond()) + " operations/s for "
                         + (planning.now - since) / 1000 + " s";
         return "this shard and shard " + shards.state(right).id() + load + " and together hold "
@@ -191,7 +191,8 @@ final class MergeRule {
                         follows,
                         to,
                         "the shard is being prepared for a merge with shard "
-                                + shards.state(stays).id() + ", which " + nodes.name(to) + " leads");
+                                + shards.state(stays).id() + ", so it needs the same leader as that shard, node "
+                                + nodes.name(to));
                 shards.busy[stays] = true;
                 remaining--;
                 return;

@@ -114,8 +114,9 @@ final class PlanningPass {
         if (allowed) {
             steps.add(new Plan.Step(rule, operation, reason));
         } else {
-            String switched = "automation is " + settings.automation() + "; otherwise the planner would "
-                    + operation.description() + ", because " + reason;
+            String switched = "automation is " + settings.automation()
+                    + ", so this operation does not start automatically. If the setting allowed it,"
+                    + " the planner would " + operation.description() + ", because " + reason;
             recordNotDone(
                     rule, operation instanceof Operation.OfShard of ? "shard " + of.shard() : "the cluster", switched);
         }

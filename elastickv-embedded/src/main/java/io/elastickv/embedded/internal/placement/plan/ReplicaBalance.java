@@ -65,7 +65,11 @@ final class ReplicaBalance {
             return;
         }
         if (awaitsSpreading()) {
-            planning.recordNotDone(RULE, "the number of replicas", "the load of a saturated node is spread first");
+            planning.recordNotDone(
+                    RULE,
+                    "the number of replicas",
+                    "balancing the number of replicas is postponed until the load of a saturated node has been"
+                            + " spread to other nodes");
             return;
         }
         double high = mean + tolerated(balance.start() * mean - mean);
@@ -252,7 +256,7 @@ final class ReplicaBalance {
                 new Operation.MoveReplica(state.id(), state.epoch(), nodes.name(from), nodes.name(bestTo)),
                 nodes.name(from) + " has " + Descriptions.count(count[from]) + " replicas, " + nodes.name(bestTo)
                         + " has " + Descriptions.count(count[bestTo]) + ", and the mean is " + Descriptions.share(mean)
-                        + "; the move copies " + Descriptions.bytes(state.sizeBytes()));
+                        + "; moving this replica copies " + Descriptions.bytes(state.sizeBytes()));
         sort();
     }
 

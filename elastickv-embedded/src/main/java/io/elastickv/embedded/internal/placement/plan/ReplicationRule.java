@@ -119,7 +119,9 @@ final class ReplicationRule {
         planning.add(
                 RULE,
                 new Operation.AddReplica(id(shard), epoch(shard), nodes.name(node)),
-                "the learner on " + nodes.name(node) + " was left behind and a voter is missing");
+                "the shard has too few voting replicas, and node " + nodes.name(node)
+                        + " has a non-voting replica (a learner) that is left over from an earlier operation and can"
+                        + " be promoted");
     }
 
     private void replace(int shard, int lost, int present) {
@@ -134,7 +136,7 @@ final class ReplicationRule {
                 RULE,
                 new Operation.ReplaceDeadReplica(id(shard), epoch(shard), dead, to),
                 "node " + dead + " " + absence(shard, lost) + ", and " + present + " of " + factor
-                        + " replicas are left; " + to + " fetches "
+                        + " replicas are left; to create the replacement replica, node " + to + " fetches "
                         + Descriptions.bytes(shards.state(shard).sizeBytes()));
     }
 

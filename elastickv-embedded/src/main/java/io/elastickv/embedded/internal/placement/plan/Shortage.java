@@ -54,10 +54,10 @@ final class Shortage {
     private static final double LEAST_ELASTIC = 0.4;
 
     /**
-     * The planner assumes that requests are spread evenly over the slots only if no shard has more than
-     * {@code 1 / LEAST_PARTS} of the total load. A larger shard could hide a hot spot. For example, a cluster's only
-     * shard has all the load, whether the requests go to all slots or to just one. If the cluster has fewer than
-     * {@code LEAST_PARTS} active nodes, the number of active nodes is used instead.
+     * The planner assumes that requests are spread evenly over the slots only if no shard has more than {@code 1 /
+     * LEAST_PARTS} of the total load. A larger shard could hide a hot spot. For example, a cluster's only shard has all
+     * the load, whether the requests go to all slots or to just one. If the cluster has fewer than {@code LEAST_PARTS}
+     * active nodes, the number of active nodes is used instead.
      */
     private static final int LEAST_PARTS = 4;
 

@@ -129,9 +129,10 @@ final class SplitRule {
                     most / (shards.leadCost[best] * shards.steadiness[best]));
             if (point != null) {
                 String why = nodes.name(high) + " carries " + Descriptions.share(nodes.steadyLead[high] / mean)
-                        + " times the mean leading load, " + nodes.name(to) + " carries "
+                        + " times the mean load that nodes serve as leaders, " + nodes.name(to) + " carries "
                         + Descriptions.share(nodes.steadyLead[to] / mean)
-                        + ", and transferring a whole shard would not improve the balance; the new shard gets "
+                        + " times the mean, and transferring a whole shard would not improve the balance; a split"
+                        + " gives the new shard "
                         + Descriptions.percent(point.part()) + " of the shard's load";
                 split(Rule.LEADER_BALANCE, best, point, to, why);
             }

@@ -26,8 +26,8 @@ public final class LogFormatException extends LogException {
                 file,
                 what,
                 version < LogFormat.VERSION
-                        ? "That is older than the first released format. Keep a copy of the directory, then"
-                                + " replace this node with an empty node."
+                        ? "The segment's format is older than the first released format. Keep a copy of the"
+                                + " directory, then replace this node with an empty node."
                         : NEWER);
     }
 

@@ -173,7 +173,7 @@ class FormationTest {
         }
         assertThat(node.outcomes()).isZero();
         assertThat(node.formation.isOffering()).isFalse();
-        assertThat(node.formation.problem()).contains("[h:7809]", "knows this node with another data directory");
+        assertThat(node.formation.problem()).contains("[h:7809]", "as a member with a different data directory");
         assertThat(node.questions.get(later)).as("to be recognised").isEqualTo(hello(1));
         ClusterLayout after = before.succeeded("n1", "id1", 1);
         node.answer(hello(9, "n9", "id9", after));
@@ -346,7 +346,7 @@ class FormationTest {
         node.answer(hello(2));
         node.answer(hello(3, "n3", "id9", layout("another", "other", "id9")));
         node.formation.poll();
-        assertThat(node.formation.problem()).contains("[h:7803]", "knows this node with another data directory");
+        assertThat(node.formation.problem()).contains("[h:7803]", "as a member with a different data directory");
         node.answer(hello(3));
         assertThat(node.formed)
                 .singleElement()

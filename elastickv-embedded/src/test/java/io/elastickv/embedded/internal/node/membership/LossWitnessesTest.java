@@ -44,7 +44,8 @@ class LossWitnessesTest {
                 .isNull();
         assertThat(objection(report, Map.of(0, new NodeStatus.Shard(1, true, null))))
                 .returns(true, Objection::refutes);
-        assertThat(objection(report, Map.of()).text()).contains("[n1, n2]: node n3 knows a leader of shard 0");
+        assertThat(objection(report, Map.of()).text())
+                .contains("[n1, n2] were declared lost, but node n3 still knows a leader of shard 0");
     }
 
     @Test

@@ -53,8 +53,8 @@ class ScalingTest {
         Scaling.Decision decision = after(1, nodes(3, 1000));
         assertThat(decision.add()).as("3000 operations/s are 600 on 5 nodes").isEqualTo(2);
         assertThat(decision.reason())
-                .isEqualTo(
-                        "3000 operations/s on 3 nodes are 100 % of their capacity against a target of 60 % for 30 s");
+                .isEqualTo("a load of 3000 operations/s on 3 nodes has used 100 % of their capacity (the"
+                        + " target is 60 %) for 30 s");
         assertThat(after(60, nodes(3, 1000)).reason()).contains("changed recently");
         assertThat(after(60, nodes(3, 1000)).add()).as("they did not come").isEqualTo(0);
         assertThat(after(31, nodes(3, 1000)).add()).isEqualTo(2);

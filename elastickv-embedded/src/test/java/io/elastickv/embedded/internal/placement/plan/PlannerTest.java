@@ -401,7 +401,8 @@ final class PlannerTest {
             load(i, 100, 100, 100, 100);
         }
         assertThat(operations()).containsExactly(new Operation.SplitShard(0, 1, List.of(new SlotRange(2, 99)), "b"));
-        assertThat(plan().describe()).contains("a carries 1.23 times the mean leading load, b carries 0.92", "50 %");
+        assertThat(plan().describe())
+                .contains("a carries 1.23 times the mean load that nodes serve as leaders, b carries 0.92", "50 %");
         shards.set(0, SimulatedCluster.stamped(shards.get(0), ShardStamps.NONE.transferred(NOW - 1000)));
         assertThat(operations())
                 .as("another one than that which was moved")

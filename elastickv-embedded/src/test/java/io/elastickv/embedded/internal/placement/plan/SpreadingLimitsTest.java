@@ -162,7 +162,7 @@ final class SpreadingLimitsTest {
         settings = settings.with(Automation.OFF);
 
         assertThat(plan().operations()).isEmpty();
-        assertThat(plan().describe()).contains("otherwise the planner would split");
+        assertThat(plan().describe()).contains("allowed it, the planner would split");
     }
 
     @Test
