@@ -116,7 +116,7 @@ public final class ApiMapping {
                     Reason.INVALID_ARGUMENT,
                     "key length = " + bytes.length + " bytes: must be within 1-" + Limits.MAX_KEY_BYTES);
         }
-        if (ReservedKeys.isSystem(bytes)) {
+        if (ReservedKeys.isServiceState(bytes)) {
             throw invalid("the key is reserved for the internal state of locks,"
                     + " watches and transactions; choose another key");
         }

@@ -3,7 +3,8 @@ package io.elastickv.embedded.internal.common;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.elastickv.api.KeySlot;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.HiddenKeys;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -13,7 +14,7 @@ import java.util.zip.CRC32C;
 /**
  * Defines the two kinds of keys that a shard treats specially (ADR 0029). Map keys hold the entries of distributed
  * maps. They behave like ordinary keys, but the shard also counts how many keys each map has. System keys hold the
- * state of watches, locks and transactions, and are hidden from applications.
+ * state of watches, locks and transactions, or are {@link HiddenKeys}. Applications do not see system keys.
  *
  * <p>A system key has the layout {@code prefix, kind, "{", slot tag, "}", name, CRC32C}. A key that has the prefix but
  * no valid checksum is an ordinary key, so applications can still use keys that start with the prefix.
@@ -40,22 +41,6 @@ public final class ReservedKeys {
     public static final KeyInterval SYSTEM_KEYS = KeyInterval.withPrefix(SYSTEM);
 
     private ReservedKeys() {}
-
-    /** Holds a hash tag for each slot. The tags are computed on first use. */
-    private static final class Tags {
-        static final byte[][] OF_SLOT = new byte[KeySlot.COUNT][];
-
-        static {
-            int found = 0;
-            for (int n = 0; found < KeySlot.COUNT; n++) {
-                byte[] tag = {'{', (byte) (n >> 14 | 0x80), (byte) (n >> 7 | 0x80), (byte) (n | 0x80), '}'};
-                if (OF_SLOT[KeySlot.of(tag)] == null) {
-                    OF_SLOT[KeySlot.of(tag)] = tag;
-                    found++;
-                }
-            }
-        }
-    }
 
     /**
      * Returns the prefix of all keys of a map. The name is escaped so that it cannot end the prefix early or contain a
@@ -125,6 +110,14 @@ public final class ReservedKeys {
                 && ByteBuffer.wrap(key).getInt(key.length - Integer.BYTES) == checksum(key);
     }
 
+    /**
+     * Returns whether a key holds the state of watches, locks or transactions. Clients must not write such a key. All
+     * other system keys are {@link HiddenKeys}, which clients may write.
+     */
+    public static boolean isServiceState(byte[] key) {
+        return isSystem(key) && !HiddenKeys.isSpace(kindOf(key));
+    }
+
     /** Returns whether the key in this part of an array is the system key of a watch registration or its history. */
     public static boolean isOfWatch(byte[] bytes, int offset, int length) {
         if (length < NAME_OFFSET || bytes[offset] != SYSTEM[0]) {
@@ -146,12 +139,7 @@ public final class ReservedKeys {
     }
 
     public static byte[] system(byte kind, int slot, byte[] name) {
-        ByteBuffer key = ByteBuffer.allocate(NAME_OFFSET + name.length + Integer.BYTES)
-                .put(SYSTEM)
-                .put(kind)
-                .put(Tags.OF_SLOT[slot])
-                .put(name);
-        return key.putInt(checksum(key.array())).array();
+        return UnsafeBytes.array(HiddenKeys.of(kind, slot, name));
     }
 
     public static byte kindOf(byte[] systemKey) {

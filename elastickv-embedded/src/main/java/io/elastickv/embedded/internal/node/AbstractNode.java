@@ -11,9 +11,10 @@ import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.NodeStatistics;
 import io.elastickv.api.PartitionedMap;
 import io.elastickv.api.Watch;
+import io.elastickv.api.internal.NodeInternals;
 
 /** Implements the parts of {@link ElastickvNode} that do not depend on the replication engine. */
-public abstract class AbstractNode implements ElastickvNode {
+public abstract class AbstractNode implements ElastickvNode, NodeInternals.Provider {
 
     /** Creates a node. */
     protected AbstractNode() {}
@@ -60,6 +61,11 @@ public abstract class AbstractNode implements ElastickvNode {
     @Override
     public NodeStatistics statistics() {
         return services().statistics;
+    }
+
+    @Override
+    public NodeInternals internals() {
+        return services().internals;
     }
 
     @Override

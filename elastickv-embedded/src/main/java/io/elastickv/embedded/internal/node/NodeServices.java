@@ -6,12 +6,14 @@ import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Functions;
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.PartitionedMap;
+import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.internal.backup.BackupService;
 import io.elastickv.embedded.internal.backup.ExportableShard;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.coordination.NodeCoordination;
 import io.elastickv.embedded.internal.client.coordination.SessionExpiry;
 import io.elastickv.embedded.internal.client.function.NodeFunctions;
+import io.elastickv.embedded.internal.client.hidden.StoreInternals;
 import io.elastickv.embedded.internal.client.inventory.Inventory;
 import io.elastickv.embedded.internal.client.map.MapFormat;
 import io.elastickv.embedded.internal.client.map.MapServices;
@@ -54,6 +56,7 @@ public final class NodeServices {
 
     final NodeCoordination coordination;
     final Functions functions;
+    final NodeInternals internals;
     final ServiceContext context;
     final LocalStatistics statistics;
     private final Coordinators coordinators;
@@ -103,6 +106,7 @@ public final class NodeServices {
                 self, store, context.router(), functionPeers(context.rpc()), executor, callbacks.functions());
         context.rpc().register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());
         this.functions = nodeFunctions;
+        this.internals = new StoreInternals(store, nodeFunctions);
         this.inventory =
                 new Inventory(store, context.rpc(), context.threads().readers(), this::memory, polls::subscribers);
         this.statistics = new LocalStatistics(context, this::memory, executor, coordination.waits(), polls);

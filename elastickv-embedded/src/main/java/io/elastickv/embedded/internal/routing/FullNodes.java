@@ -102,7 +102,7 @@ public final class FullNodes {
         for (Command.Step step : batch.steps()) {
             // Ignore the internal entry that stores the result of a function call. The entry is small and expires, and
             // must not prevent a function from deleting keys on a full node.
-            if (stores(step) && !ReservedKeys.isSystem(step.key())) {
+            if (stores(step) && !ReservedKeys.isServiceState(step.key())) {
                 written.add(ByteBuffer.wrap(step.key()));
             } else if (step instanceof Command.Delete delete && delete.condition() instanceof Precondition.Always) {
                 written.remove(ByteBuffer.wrap(step.key()));

@@ -13,6 +13,7 @@ import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcHandler;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -83,6 +84,12 @@ public final class NodeFunctions implements Functions {
     public CompletableFuture<Bytes> transactAsync(String name, List<Bytes> keys, Bytes argument) {
         return onCallbackThread(
                 () -> start(store.direct(), newRequest(name, true, List.copyOf(keys), argument), false));
+    }
+
+    /** Implements {@link io.elastickv.api.internal.NodeInternals#call}. */
+    public CompletableFuture<Bytes> callInternal(String name, List<Bytes> keys, Bytes argument, Duration timeout) {
+        return onCallbackThread(() ->
+                start(store.direct().withTimeout(timeout), newRequest(name, true, List.copyOf(keys), argument), false));
     }
 
     private CompletableFuture<Bytes> onCallbackThread(Supplier<CompletableFuture<Bytes>> call) {

@@ -108,7 +108,7 @@ final class Draft {
 
     /** Adds a write of a call that has finished. */
     void add(Bytes key, Write write, long nowMillis) {
-        if (ReservedKeys.isSystem(UnsafeBytes.array(key))) {
+        if (ReservedKeys.isServiceState(UnsafeBytes.array(key))) {
             Write replaced = systemWrites.put(key, write);
             bytes += write.valueBytes() - (replaced == null ? 0 : replaced.valueBytes());
             return;

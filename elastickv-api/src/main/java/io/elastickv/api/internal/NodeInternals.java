@@ -1,0 +1,83 @@
+package io.elastickv.api.internal;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.ScanCursor;
+import io.elastickv.api.ScanPage;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The operations of a node that collections, queues, topics and the Redis adapter need in addition to the public API
+ * (ADR 0058). Implementations are thread-safe, and no method blocks.
+ *
+ * <p>A parameter named {@code space} is one of the spaces of {@link HiddenKeys}, or {@link HiddenKeys#VISIBLE} for the
+ * keys that are not hidden. Keys in results are complete store keys. Operations on a hidden space need cluster version
+ * 3.
+ */
+public interface NodeInternals {
+    /** The maximum number of keys that a {@link #call} may use across slots. */
+    int MAX_CALL_KEYS = 100_000;
+
+    /** The maximum total size of the keys and values that a {@link #call} may write. */
+    int MAX_CALL_BYTES = 16 << 20;
+
+    /** A node that offers the internal operations. */
+    interface Provider {
+        NodeInternals internals();
+    }
+
+    /**
+     * Returns the internal operations of a node, which may be a {@link Wrapper}.
+     *
+     * @throws UnsupportedOperationException if Elastickv did not create the node
+     */
+    static NodeInternals of(ElastickvNode node) {
+        return find(node)
+                .orElseThrow(() -> new UnsupportedOperationException("the node of type "
+                        + node.getClass().getName() + " does not support collections, queues and topics;"
+                        + " pass the node that Elastickv created"));
+    }
+
+    /** Returns the internal operations of a node, or an empty optional if Elastickv did not create the node. */
+    static Optional<NodeInternals> find(ElastickvNode node) {
+        return Wrapper.unwrap(node) instanceof Provider provider ? Optional.of(provider.internals()) : Optional.empty();
+    }
+
+    /** Returns whether this node knows that the cluster has activated cluster version 3. */
+    boolean supportsCollections();
+
+    /**
+     * Returns a future that completes when the version of a key differs from {@code version}. The future may also
+     * complete although the version is unchanged. The wait has no timeout and continues across leader changes, splits
+     * and merges. Cancelling the future ends the wait. The future fails if the node is closed.
+     *
+     * @param version the version that the caller has seen, or 0 if the key was absent
+     */
+    CompletableFuture<@Nullable Void> awaitChange(Bytes key, long version);
+
+    /**
+     * Calls a registered transaction function like {@code Functions.transactAsync}, but with the given timeout and with
+     * the limits {@link #MAX_CALL_KEYS} and {@link #MAX_CALL_BYTES}. Until cluster version 3 is active, the limits of
+     * the public API apply.
+     */
+    CompletableFuture<Bytes> call(String function, List<Bytes> keys, Bytes argument, Duration timeout);
+
+    /** Returns the number of keys in a space. The number includes expired keys that have not been removed yet. */
+    CompletableFuture<Long> size(byte space);
+
+    /** Returns the next keys of a space. The cursor and the limit have the same meaning as in the store's scan. */
+    CompletableFuture<ScanPage> scan(byte space, ScanCursor cursor, int limit);
+
+    /** Returns a random key of a space, or an empty optional if the space is empty. */
+    CompletableFuture<Optional<Bytes>> randomKey(byte space);
+
+    /**
+     * Removes all keys of a space, and no other keys. Until cluster version 3 is active, no hidden keys exist, and
+     * clearing {@link HiddenKeys#VISIBLE} is the same as the store's {@code clear()}.
+     */
+    CompletableFuture<@Nullable Void> clear(byte space);
+}

@@ -1,0 +1,5 @@
+/** Hidden entries, waiting for changes, and the removal of unused pages of collections (ADR 0058). */
+@NullMarked
+package io.elastickv.embedded.internal.client.hidden;
+
+import org.jspecify.annotations.NullMarked;
