@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.servicestate;
 
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.command.KeyBounds;
 import io.elastickv.embedded.internal.command.KeySelector;
 import io.elastickv.embedded.internal.common.KeyInterval;
@@ -8,16 +9,26 @@ import io.elastickv.embedded.internal.common.ReservedKeys;
 /** Converts between the key ranges in commands and queries and the key intervals of the store. */
 public final class KeyRanges {
 
+    private static final KeyInterval QUEUES = KeyInterval.withPrefix(ReservedKeys.systemPrefix(HiddenKeys.QUEUE));
+
     private KeyRanges() {}
 
     public static KeyBounds bounds(KeyInterval keys) {
         return new KeyBounds(keys.from(), keys.to());
     }
 
-    /** Returns the keys that a request may access. The result is empty if the bounds include system keys. */
+    /**
+     * Returns the keys that a request may access. The result is empty if the bounds include system keys, unless the
+     * bounds lie within the keys of work queues.
+     */
     public static KeyInterval accessible(KeyBounds bounds) {
         KeyInterval keys = new KeyInterval(bounds.from(), bounds.to());
-        return keys.overlaps(ReservedKeys.SYSTEM_KEYS) ? keys.before(keys.from()) : keys;
+        return keys.overlaps(ReservedKeys.SYSTEM_KEYS) && !isWithinQueues(keys) ? keys.before(keys.from()) : keys;
+    }
+
+    private static boolean isWithinQueues(KeyInterval keys) {
+        byte[] to = keys.to();
+        return to != null && QUEUES.contains(keys.from()) && QUEUES.contains(to);
     }
 
     /** Returns the keys that a watch selects. */
