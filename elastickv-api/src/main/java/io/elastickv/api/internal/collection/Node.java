@@ -1,0 +1,148 @@
+package io.elastickv.api.internal.collection;
+
+import java.util.Arrays;
+
+/**
+ * A cursor over the entries of an encoded node. A node is an immutable byte array that is searched in place and changed
+ * by copying the array with one range replaced.
+ *
+ * <p>A node starts with one byte for its height, which is 0 for a leaf. Each entry then consists of the key's length
+ * times two, the value's length, the key and the value. The lowest bit of the first number is set if the entry is a
+ * <em>link</em>. The value of a link is the number of a page and the number of entries that are stored under that page.
+ */
+final class Node extends Input {
+    static final byte[] NO_BYTES = {};
+    static final byte[] EMPTY = {0};
+
+    /** The offset of the first entry of a node. */
+    static final int FIRST = 1;
+
+    private static final int MAX_HEIGHT = 40;
+
+    /** The offset of the current entry. The entry ends at {@link #position}. */
+    int start = FIRST;
+
+    /** The page to which the current entry links, or 0 if the entry is not a link. */
+    long page;
+
+    /** The number of entries that the current entry stands for, which is 1 unless the entry is a link. */
+    long count;
+
+    private int keyStart;
+    private int valueStart;
+
+    /** Creates a cursor before the first entry. */
+    Node(byte[] bytes) {
+        super(bytes, FIRST);
+        if (bytes.length == 0 || bytes[0] < 0 || bytes[0] > MAX_HEIGHT) {
+            throw damaged("a node has no valid height");
+        }
+    }
+
+    int height() {
+        return bytes[0];
+    }
+
+    /** Moves to the next entry. At the end of the node, returns false and makes the current range empty. */
+    boolean next() {
+        start = position;
+        if (!hasMore()) {
+            return false;
+        }
+        long keyField = number();
+        long valueLength = number();
+        keyStart = skip(keyField >>> 1);
+        valueStart = skip(valueLength);
+        page = 0;
+        count = 1;
+        if ((keyField & 1) != 0) {
+            int end = position;
+            position = valueStart;
+            page = number();
+            count = number();
+            if (position != end || page == 0 || count == 0) {
+                throw damaged("a link to a page is invalid");
+            }
+        } else if (height() > 0) {
+            throw damaged("an inner node has an entry that is not a link");
+        }
+        return true;
+    }
+
+    /** Moves to the entry at an offset. */
+    Node moveTo(int offset) {
+        position = offset;
+        if (!next()) {
+            throw damaged("a node has fewer entries than its parent states");
+        }
+        return this;
+    }
+
+    /** Compares the key of the current entry with the given key. */
+    int compareKey(byte[] key) {
+        return Arrays.compareUnsigned(bytes, keyStart, valueStart, key, 0, key.length);
+    }
+
+    boolean hasKey(byte[] key) {
+        return valueStart - keyStart == key.length && Arrays.equals(bytes, keyStart, valueStart, key, 0, key.length);
+    }
+
+    byte[] key() {
+        return Arrays.copyOfRange(bytes, keyStart, valueStart);
+    }
+
+    byte[] value() {
+        return Arrays.copyOfRange(bytes, valueStart, position);
+    }
+
+    Entry entry() {
+        return new Entry(key(), value());
+    }
+
+    /** Returns a copy of the node in which the given encoded entries replace the current entry. */
+    byte[] replace(byte[] entries) {
+        return splice(bytes, start, position, entries);
+    }
+
+    static byte[] splice(byte[] node, int from, int to, byte[] entries) {
+        return new Output(node.length - (to - from) + entries.length)
+                .raw(node, 0, from)
+                .raw(entries)
+                .raw(node, to, node.length)
+                .toArray();
+    }
+
+    /** Returns a node of the given height that consists of the given encoded entries. */
+    static byte[] of(int height, byte[] entries) {
+        return new Output(FIRST + entries.length).number(height).raw(entries).toArray();
+    }
+
+    /** Returns the number of entries in a node and under its links. */
+    static long total(byte[] node) {
+        long total = 0;
+        for (Node cursor = new Node(node); cursor.next(); ) {
+            total += cursor.count;
+        }
+        return total;
+    }
+
+    static byte[] encode(byte[] key, byte[] value) {
+        return new Output(Output.sizeOf(2L * key.length) + Output.sizeOf(value.length) + key.length + value.length)
+                .number(2L * key.length)
+                .number(value.length)
+                .raw(key)
+                .raw(value)
+                .toArray();
+    }
+
+    static byte[] encodeLink(byte[] key, long page, long count) {
+        int valueLength = Output.sizeOf(page) + Output.sizeOf(count);
+        return new Output(Output.sizeOf(2L * key.length) + 1 + key.length + valueLength)
+                .number(2L * key.length + 1)
+                .number(valueLength)
+                .raw(key)
+                .number(page)
+                .number(count)
+                .toArray();
+    }
+}

@@ -1,0 +1,11 @@
+package io.elastickv.api.internal.collection;
+
+/** The type of a key's value. The ordinal of a constant is stored in heads, so new constants must be added last. */
+public enum ValueType {
+    STRING,
+    HASH,
+    SET,
+    SORTED_SET,
+    LIST,
+    STREAM
+}
