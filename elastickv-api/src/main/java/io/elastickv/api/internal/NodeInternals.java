@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
+import io.elastickv.api.Transaction;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -47,6 +48,22 @@ public interface NodeInternals {
         return Wrapper.unwrap(node) instanceof Provider provider ? Optional.of(provider.internals()) : Optional.empty();
     }
 
+    /** A transaction that supports {@link NodeInternals#allowOnFullNode}. */
+    interface InternalTransaction {
+        void allowOnFullNode();
+    }
+
+    /**
+     * Lets a transaction commit even if the memory of a node is full. A full node refuses every transaction that writes
+     * a value, but removing an element from a collection rewrites the collection's head. Operations that remove or
+     * consume data therefore call this method, so that applications can still free memory.
+     */
+    static void allowOnFullNode(Transaction transaction) {
+        if (transaction instanceof InternalTransaction internal) {
+            internal.allowOnFullNode();
+        }
+    }
+
     /** Returns whether this node knows that the cluster has activated cluster version 3. */
     boolean supportsCollections();
 
@@ -66,7 +83,7 @@ public interface NodeInternals {
      */
     CompletableFuture<Bytes> call(String function, List<Bytes> keys, Bytes argument, Duration timeout);
 
-    /** Returns the number of keys in a space. The number includes expired keys that have not been removed yet. */
+    /** Returns the number of keys in a space. The number may include expired keys that have not been removed yet. */
     CompletableFuture<Long> size(byte space);
 
     /** Returns the next keys of a space. The cursor and the limit have the same meaning as in the store's scan. */

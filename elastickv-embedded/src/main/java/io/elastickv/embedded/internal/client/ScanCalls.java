@@ -9,11 +9,15 @@ import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.HiddenCommand;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.ScanPosition;
+import io.elastickv.embedded.internal.command.SpaceQuery;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.routing.Completion;
 import io.elastickv.embedded.internal.routing.Requests;
 import io.elastickv.embedded.internal.routing.RouteTable;
@@ -24,9 +28,12 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Implements the API's operations on all keys of the store or of a slot. */
+/**
+ * Implements the API's operations on all keys of the store, of a slot, or of one of the spaces of {@link HiddenKeys}.
+ */
 public final class ScanCalls {
 
     private static final int MAX_SCAN_LIMIT = 10_000;
@@ -34,6 +41,19 @@ public final class ScanCalls {
     private ScanCalls() {}
 
     public static Call<ScanPage> scan(ScanCursor cursor, int limit) {
+        return scan(HiddenKeys.VISIBLE, cursor, limit);
+    }
+
+    /** Makes a call on a hidden space wait for cluster version 3. */
+    private static <T> Call<T> gated(byte space, Call<T> call) {
+        return space == HiddenKeys.VISIBLE ? call : ShardCalls.since(ClusterVersion.THIRD, call);
+    }
+
+    private static Query inSpace(byte space, Query query) {
+        return space == HiddenKeys.VISIBLE ? query : new SpaceQuery(space, query);
+    }
+
+    public static Call<ScanPage> scan(byte space, ScanCursor cursor, int limit) {
         if (limit < 1 || limit > MAX_SCAN_LIMIT) {
             throw ApiMapping.invalid(
                     Reason.INVALID_ARGUMENT, "scan limit = " + limit + ": must be within 1-" + MAX_SCAN_LIMIT);
@@ -49,16 +69,25 @@ public final class ScanCalls {
                         Reason.INVALID_ARGUMENT, e.getMessage() + ": must be a cursor that a scan returned");
             }
         }
-        return (requests, deadlineNanos, completion) -> requests.whenOpen(
-                deadlineNanos, completion, () -> scanFrom(requests, from, limit, deadlineNanos, completion));
+        return gated(
+                space,
+                (requests, deadlineNanos, completion) -> requests.whenOpen(
+                        deadlineNanos,
+                        completion,
+                        () -> scanFrom(requests, space, from, limit, deadlineNanos, completion)));
     }
 
     private static void scanFrom(
-            Requests requests, ScanPosition from, int limit, long deadlineNanos, Completion<ScanPage> completion) {
+            Requests requests,
+            byte space,
+            ScanPosition from,
+            int limit,
+            long deadlineNanos,
+            Completion<ScanPage> completion) {
         // A position names a slot instead of a shard, so the position stays valid when the slot moves.
         requests.read(
                 from.slot(),
-                new Query.Scan(from.toCursor(), limit),
+                inSpace(space, new Query.Scan(from.toCursor(), limit)),
                 ReadConsistency.linearizable(),
                 deadlineNanos,
                 ShardCalls.expecting(QueryResult.Page.class, new Completion<>() {
@@ -68,6 +97,7 @@ public final class ScanCalls {
                             // An empty page would only cost the caller a round trip.
                             scanFrom(
                                     requests,
+                                    space,
                                     ScanPosition.ofCursor(page.nextCursor()),
                                     limit,
                                     deadlineNanos,
@@ -86,22 +116,41 @@ public final class ScanCalls {
     }
 
     public static Call<Long> size() {
-        return (requests, deadlineNanos, completion) -> requests.whenOpen(deadlineNanos, completion, () -> {
-            List<RouteTable.Run> runs = requests.openTable().runs();
-            long[] total = new long[1];
-            Gather<Long> gather = new Gather<>(runs.size(), false, completion, () -> total[0]);
-            for (RouteTable.Run run : runs) {
-                count(requests, run.first(), run.last(), 0, deadlineNanos, gather.part(count -> total[0] += count));
-            }
-        });
+        return size(HiddenKeys.VISIBLE);
+    }
+
+    public static Call<Long> size(byte space) {
+        return gated(
+                space,
+                (requests, deadlineNanos, completion) -> requests.whenOpen(deadlineNanos, completion, () -> {
+                    List<RouteTable.Run> runs = requests.openTable().runs();
+                    long[] total = new long[1];
+                    Gather<Long> gather = new Gather<>(runs.size(), false, completion, () -> total[0]);
+                    for (RouteTable.Run run : runs) {
+                        count(
+                                requests,
+                                space,
+                                run.first(),
+                                run.last(),
+                                0,
+                                deadlineNanos,
+                                gather.part(count -> total[0] += count));
+                    }
+                }));
     }
 
     /** Counts the keys in a range of slots. Each shard reports the last slot that it has counted. */
     private static void count(
-            Requests requests, int first, int last, long before, long deadlineNanos, Completion<Long> completion) {
+            Requests requests,
+            byte space,
+            int first,
+            int last,
+            long before,
+            long deadlineNanos,
+            Completion<Long> completion) {
         requests.read(
                 first,
-                new Query.CountSlots(first, last),
+                inSpace(space, new Query.CountSlots(first, last)),
                 ReadConsistency.linearizable(),
                 deadlineNanos,
                 ShardCalls.expecting(QueryResult.Counted.class, new Completion<>() {
@@ -111,7 +160,7 @@ public final class ScanCalls {
                         if (counted.last() >= last) {
                             completion.success(sum);
                         } else {
-                            count(requests, counted.last() + 1, last, sum, deadlineNanos, completion);
+                            count(requests, space, counted.last() + 1, last, sum, deadlineNanos, completion);
                         }
                     }
 
@@ -149,16 +198,24 @@ public final class ScanCalls {
     }
 
     public static Call<Optional<Bytes>> randomKey() {
+        return randomKey(HiddenKeys.VISIBLE);
+    }
+
+    public static Call<Optional<Bytes>> randomKey(byte space) {
         long seed = ThreadLocalRandom.current().nextLong();
-        return (requests, deadlineNanos, completion) -> requests.whenOpen(deadlineNanos, completion, () -> {
-            List<RouteTable.Run> runs = new ArrayList<>(requests.openTable().runs());
-            Collections.shuffle(runs, ThreadLocalRandom.current());
-            randomKeyOf(requests, runs, 0, seed, deadlineNanos, completion);
-        });
+        return gated(
+                space,
+                (requests, deadlineNanos, completion) -> requests.whenOpen(deadlineNanos, completion, () -> {
+                    List<RouteTable.Run> runs =
+                            new ArrayList<>(requests.openTable().runs());
+                    Collections.shuffle(runs, ThreadLocalRandom.current());
+                    randomKeyOf(requests, space, runs, 0, seed, deadlineNanos, completion);
+                }));
     }
 
     private static void randomKeyOf(
             Requests requests,
+            byte space,
             List<RouteTable.Run> runs,
             int next,
             long seed,
@@ -171,6 +228,7 @@ public final class ScanCalls {
             ScanPosition start = new ScanPosition(0, 0, 0);
             scanFrom(
                     requests,
+                    space,
                     start,
                     1,
                     deadlineNanos,
@@ -180,13 +238,13 @@ public final class ScanCalls {
         requests.readOfSeveral(
                 null,
                 runs.get(next).owner(),
-                new Query.RandomKey(seed),
+                inSpace(space, new Query.RandomKey(seed)),
                 deadlineNanos,
                 ShardCalls.expecting(QueryResult.Keys.class, new Completion<>() {
                     @Override
                     public void success(QueryResult.Keys keys) {
                         if (keys.keys().isEmpty()) {
-                            randomKeyOf(requests, runs, next + 1, seed, deadlineNanos, completion);
+                            randomKeyOf(requests, space, runs, next + 1, seed, deadlineNanos, completion);
                         } else {
                             completion.success(
                                     Optional.of(UnsafeBytes.wrap(keys.keys().get(0))));
@@ -199,7 +257,7 @@ public final class ScanCalls {
                         if (requests.route(asked.id()) != asked) {
                             // The shard's slots have moved to another shard in the meantime. The scan that runs after
                             // all shards have been asked covers those slots.
-                            randomKeyOf(requests, runs, next + 1, seed, deadlineNanos, completion);
+                            randomKeyOf(requests, space, runs, next + 1, seed, deadlineNanos, completion);
                         } else {
                             completion.failure(failure);
                         }
@@ -208,10 +266,27 @@ public final class ScanCalls {
     }
 
     public static Call<@Nullable Void> clear() {
+        return clearWith(Command.ClearAround::new);
+    }
+
+    /** Deletes the keys of one space, and no other keys. Needs cluster version 3. */
+    public static Call<@Nullable Void> clear(byte space) {
+        Call<@Nullable Void> call = clearWith(slot -> new HiddenCommand.ClearSpace(slot, space));
+        return (requests, deadlineNanos, completion) -> requests.whenOpen(
+                deadlineNanos,
+                completion,
+                () -> requests.whenActive(
+                        ClusterVersion.THIRD,
+                        deadlineNanos,
+                        completion,
+                        () -> call.start(requests, deadlineNanos, completion)));
+    }
+
+    private static Call<@Nullable Void> clearWith(IntFunction<Command> commandOfSlot) {
         return (requests, deadlineNanos, completion) -> requests.whenOpen(deadlineNanos, completion, () -> {
             BitSet left = new BitSet(KeySlot.COUNT);
             left.set(0, KeySlot.COUNT);
-            clear(requests, left, false, deadlineNanos, completion);
+            clear(requests, commandOfSlot, left, false, deadlineNanos, completion);
         });
     }
 
@@ -226,7 +301,12 @@ public final class ScanCalls {
      * over, so the method repeats until no slot remains. Slots that move in a concurrent merge may be cleared twice.
      */
     private static void clear(
-            Requests requests, BitSet left, boolean begun, long deadlineNanos, Completion<@Nullable Void> completion) {
+            Requests requests,
+            IntFunction<Command> commandOfSlot,
+            BitSet left,
+            boolean begun,
+            long deadlineNanos,
+            Completion<@Nullable Void> completion) {
         List<Integer> slots = new ArrayList<>();
         for (RouteTable.Run run : requests.openTable().runs()) {
             int slot = left.nextSetBit(run.first());
@@ -243,7 +323,7 @@ public final class ScanCalls {
                         if (left.isEmpty()) {
                             succeed(completion);
                         } else {
-                            clear(requests, left, true, deadlineNanos, completion);
+                            clear(requests, commandOfSlot, left, true, deadlineNanos, completion);
                         }
                     }
 
@@ -262,7 +342,7 @@ public final class ScanCalls {
         for (int slot : slots) {
             requests.write(
                     slot,
-                    new Command.ClearAround(slot),
+                    commandOfSlot.apply(slot),
                     0,
                     deadlineNanos,
                     ShardCalls.expecting(

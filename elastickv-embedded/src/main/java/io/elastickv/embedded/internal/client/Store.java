@@ -110,6 +110,11 @@ public final class Store {
         return new Store(router, callbacks, timeoutNanos, acrossSlots, new Requests(router, true));
     }
 
+    /** Returns a store whose writes are not refused when the memory of a node is full. */
+    public Store evenIfFull() {
+        return new Store(router, callbacks, timeoutNanos, acrossSlots, requests.evenIfFull());
+    }
+
     /** Returns the blocking API of this store. */
     public KeyValueStore blocking() {
         return blocking;
@@ -256,8 +261,13 @@ public final class Store {
 
     /** Sends a linearizable query to the shard that owns the query's slot. */
     public <R extends SlotAnswer> CompletableFuture<R> read(SlotQuery query, Class<R> type) {
+        return readSince(ClusterVersion.SECOND, query, type);
+    }
+
+    /** Like {@link #read}, for a query that needs the given cluster version. */
+    public <R extends SlotAnswer> CompletableFuture<R> readSince(int version, SlotQuery query, Class<R> type) {
         return future(ShardCalls.since(
-                ClusterVersion.SECOND,
+                version,
                 ShardCalls.query(query.slot(), query, ReadConsistency.linearizable(), type, result -> result)));
     }
 
@@ -320,7 +330,8 @@ public final class Store {
         call.start(new Requests(router, true), deadlineNanos(), completion);
     }
 
-    <T extends @Nullable Object> CompletableFuture<T> future(Call<T> call) {
+    /** Starts a call with this store's timeout. */
+    public <T extends @Nullable Object> CompletableFuture<T> future(Call<T> call) {
         if (timeoutNanos == 0) {
             return CompletableFuture.failedFuture(new UnavailableException(
                     "the operation timed out before its next step could start. The timeout includes the"

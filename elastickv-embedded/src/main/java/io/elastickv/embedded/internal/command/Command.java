@@ -275,7 +275,12 @@ public sealed interface Command extends Encodable {
 
     /** A command that names its slot explicitly, such as the commands of watches, locks and transactions. */
     sealed interface OnSlot extends Command
-            permits TransactionCommand, CoordinationCommand, HistoryCommand, RestoreMarker, RangeCommand {
+            permits TransactionCommand,
+                    CoordinationCommand,
+                    HistoryCommand,
+                    RestoreMarker,
+                    RangeCommand,
+                    HiddenCommand {
         int slot();
     }
 
@@ -510,6 +515,8 @@ public sealed interface Command extends Encodable {
             case 50 -> RangeCommand.Delete.read(in);
             case 52 -> OwnershipCommand.CopyPart.read(in);
             case 53 -> new OwnershipCommand.DiscardCopy(CopyId.read(in));
+            case 90 -> HiddenCommand.ClearSpace.read(in);
+            case 91 -> HiddenCommand.DropPages.read(in);
             default -> throw new MalformedMessageException("unknown command type " + type);
         };
     }

@@ -10,6 +10,7 @@ import java.util.List;
 
 /** Reads and writes the fields that many commands, queries and results share. Reads enforce the size limits. */
 final class Fields {
+    private static final int LAST_SPACE = 0x1f;
 
     private Fields() {}
 
@@ -23,6 +24,13 @@ final class Fields {
 
     static int slot(ByteReader in) {
         return in.getVarint(ScanPosition.SLOTS - 1);
+    }
+
+    /** Checks that a byte identifies a space of hidden keys, or is 0 for the visible keys. */
+    static void checkSpace(byte space) {
+        if (space < 0 || space > LAST_SPACE) {
+            throw new IllegalArgumentException("space = " + space + ": must be within 0-" + LAST_SPACE);
+        }
     }
 
     static List<byte[]> keys(ByteReader in) {

@@ -197,6 +197,9 @@ public sealed interface Query extends Encodable {
         }
     }
 
+    /** The queries that name no slot and are declared in their own files. */
+    sealed interface OnSpace extends Query permits SpaceQuery {}
+
     /** A query that names its slot explicitly. */
     sealed interface OnSlot extends Query permits SlotQuery, RangeQuery, KeyLockQuery {
         int slot();
@@ -237,6 +240,8 @@ public sealed interface Query extends Encodable {
             case 34 -> InventoryQuery.read(in);
             case 40 -> KeyLockQuery.Acquire.read(in);
             case 41 -> KeyLockQuery.Release.read(in);
+            case 42 -> KeyWaitQuery.read(in);
+            case 43 -> SpaceQuery.read(in);
             default -> throw new MalformedMessageException("unknown query type " + type);
         };
     }

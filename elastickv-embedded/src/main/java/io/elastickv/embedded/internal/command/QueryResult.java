@@ -271,6 +271,7 @@ public sealed interface QueryResult extends Encodable {
             case 15, 24, 25, 26, 27, 28 -> CoordinationAnswer.read(type, in);
             case 16 -> RangePage.read(in);
             case 34 -> InventoryAnswer.read(in);
+            case 42 -> KeyWaitAnswer.read(in);
             case 40 -> new Locked(in.getBoolean(), in.getBoolean());
             default -> throw new MalformedMessageException("unknown query result type " + type);
         };

@@ -84,7 +84,8 @@ public sealed interface SlotAnswer extends QueryResult.OnSlot {
     }
 
     /** The results for transactions and locks, which are declared in their own files. */
-    sealed interface OfService extends SlotAnswer permits TransactionAnswer, CoordinationAnswer, InventoryAnswer {}
+    sealed interface OfService extends SlotAnswer
+            permits TransactionAnswer, CoordinationAnswer, InventoryAnswer, KeyWaitAnswer {}
 
     /** Reads the fields of the query result with the given type code. */
     static SlotAnswer read(int type, ByteReader in) {

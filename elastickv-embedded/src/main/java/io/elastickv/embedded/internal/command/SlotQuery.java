@@ -76,7 +76,8 @@ public sealed interface SlotQuery extends Query.OnSlot {
     }
 
     /** The queries that are declared in their own files. */
-    sealed interface OfService extends SlotQuery permits TransactionQuery, CoordinationQuery, InventoryQuery {}
+    sealed interface OfService extends SlotQuery
+            permits TransactionQuery, CoordinationQuery, InventoryQuery, KeyWaitQuery {}
 
     /** Reads the fields of the query with the given type code. */
     static SlotQuery read(int type, ByteReader in) {

@@ -37,6 +37,9 @@ public final class ReservedKeys {
     private static final int TAG_BYTES = 5;
     private static final int NAME_OFFSET = SYSTEM.length + 1 + TAG_BYTES;
 
+    /** The length of a {@link #systemPrefix}. */
+    public static final int SYSTEM_PREFIX_BYTES = SYSTEM.length + 1;
+
     /** An interval that contains all system keys. */
     public static final KeyInterval SYSTEM_KEYS = KeyInterval.withPrefix(SYSTEM);
 
@@ -116,6 +119,21 @@ public final class ReservedKeys {
      */
     public static boolean isServiceState(byte[] key) {
         return isSystem(key) && !HiddenKeys.isSpace(kindOf(key));
+    }
+
+    /**
+     * Returns the hidden space that contains all keys with a prefix, or {@link HiddenKeys#VISIBLE} if the prefix is not
+     * that of a hidden space.
+     */
+    public static byte spaceOfPrefix(byte[] prefix) {
+        return prefix.length > SYSTEM.length && startsWith(prefix, SYSTEM) && HiddenKeys.isSpace(kindOf(prefix))
+                ? kindOf(prefix)
+                : HiddenKeys.VISIBLE;
+    }
+
+    /** Returns whether a watch can report changes of a key. Watches never report pages or the state of services. */
+    public static boolean isWatchable(byte[] key) {
+        return !isSystem(key) || (HiddenKeys.isSpace(kindOf(key)) && kindOf(key) != HiddenKeys.PAGE);
     }
 
     /** Returns whether the key in this part of an array is the system key of a watch registration or its history. */

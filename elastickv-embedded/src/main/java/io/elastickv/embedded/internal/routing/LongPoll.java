@@ -1,6 +1,8 @@
 package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.embedded.internal.command.CoordinationQuery;
+import io.elastickv.embedded.internal.command.KeyWaitAnswer;
+import io.elastickv.embedded.internal.command.KeyWaitQuery;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.SlotAnswer;
@@ -8,6 +10,7 @@ import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.servicestate.Feeds;
+import io.elastickv.embedded.internal.servicestate.KeyWaits;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +46,9 @@ final class LongPoll implements ShardEndpoint.QueryReply {
     }
 
     static boolean mayWait(Query query) {
-        return query instanceof SlotQuery.Changes || (query instanceof CoordinationQuery lock && lock.mayWait());
+        return query instanceof SlotQuery.Changes
+                || query instanceof KeyWaitQuery
+                || (query instanceof CoordinationQuery lock && lock.mayWait());
     }
 
     @Override
@@ -51,6 +56,12 @@ final class LongPoll implements ShardEndpoint.QueryReply {
         Object lockSubject = query instanceof CoordinationQuery lock ? lock.awaitedSubject(result) : null;
         if (result instanceof SlotAnswer.Changes changes && changes.status() == SlotAnswer.Changes.Status.NOTHING_NEW) {
             await(Feeds.idOf(((SlotQuery.Changes) query).keys()), result);
+        } else if (query instanceof KeyWaitQuery poll
+                && poll.isPoll()
+                && result instanceof KeyWaitAnswer answer
+                && answer.known()
+                && answer.changed().isEmpty()) {
+            await(KeyWaits.subjectOf(poll), result);
         } else if (lockSubject != null) {
             await(lockSubject, result);
         } else {

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.ReadConsistency;
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
@@ -12,6 +13,7 @@ import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
+import io.elastickv.embedded.internal.servicestate.Footprint;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,7 @@ public final class Requests {
 
     private final Router router;
     private final boolean patient;
+    private final boolean evenIfFull;
 
     /**
      * Creates an instance for one kind of caller.
@@ -33,8 +36,18 @@ public final class Requests {
      * @param patient whether the requests wait for admission capacity instead of being rejected
      */
     public Requests(Router router, boolean patient) {
+        this(router, patient, false);
+    }
+
+    private Requests(Router router, boolean patient, boolean evenIfFull) {
         this.router = router;
         this.patient = patient;
+        this.evenIfFull = evenIfFull;
+    }
+
+    /** Returns an instance that also sends writes to shards that have a replica on a node whose memory is full. */
+    public Requests evenIfFull() {
+        return new Requests(router, patient, true);
     }
 
     /** See {@link Router#whenOpen}. */
@@ -78,6 +91,14 @@ public final class Requests {
 
     /** Sends a command to the shard that owns {@code slot}. Must be called through {@link #whenOpen}. */
     public void write(int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
+        if (!router.isActive(ClusterVersion.THIRD) && usesHiddenKey(command)) {
+            whenActive(
+                    ClusterVersion.THIRD,
+                    deadlineNanos,
+                    completion,
+                    () -> write(slot, command, bytes, deadlineNanos, completion));
+            return;
+        }
         TransactionId own = command instanceof TransactionCommand step ? step.id() : null;
         new BlockedRequests<>(
                         scheduler(),
@@ -88,11 +109,17 @@ public final class Requests {
                 .send();
     }
 
+    private static boolean usesHiddenKey(Command command) {
+        return command instanceof Command.Step step
+                ? HiddenKeys.isHidden(step.key())
+                : Footprint.of(command).keys().keySet().stream().anyMatch(key -> HiddenKeys.isHidden(key.bytes));
+    }
+
     /** Like {@link #write}, but the result may be {@link CommandResult.Blocked}. */
     private void writeOnce(
             int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
         ShardRoute owner = openTable().ofSlot(slot);
-        OverloadedException refusal = router.fullNodes().refusal(owner, command);
+        OverloadedException refusal = evenIfFull ? null : router.fullNodes().refusal(owner, command);
         if (refusal != null) {
             completion.failure(refusal);
             return;

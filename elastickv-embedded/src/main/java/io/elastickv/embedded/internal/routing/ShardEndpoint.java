@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.command.SlotQuery;
+import io.elastickv.embedded.internal.command.SpaceQuery;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.raft.ReadCallback;
@@ -219,6 +220,7 @@ public final class ShardEndpoint {
     private boolean takesLong(Query query) {
         return !stateMachine.isInMemory(query)
                 || query instanceof Query.Scan
+                || query instanceof SpaceQuery
                 || query instanceof SlotQuery.Entries
                 || (query instanceof InventoryQuery inventory && inventory.subject() == InventoryQuery.Subject.MAPS)
                 || (query instanceof RangeQuery

@@ -255,6 +255,14 @@ public final class Feeds {
         return found.stream().anyMatch(history -> history.expiresAtMillis > entries.now());
     }
 
+    /**
+     * Returns whether the shard has a watch that selects the key, even if the watch's registration has expired.
+     * Thread-safe.
+     */
+    public boolean mayBeWatched(byte[] key) {
+        return withoutPrevious.selects(key) || withPrevious.selects(key);
+    }
+
     /** Returns whether a watch that reports previous values selects the key. */
     boolean needsPreviousValue(int slot, byte[] key) {
         return !withPrevious.isEmpty() && !historiesWithPrevious(slot, key).isEmpty();
@@ -273,7 +281,7 @@ public final class Feeds {
      * @param previous the value before the change, or null if there was none or {@link #needsPreviousValue} is false
      */
     void changed(int slot, KeyChange.Kind kind, byte[] key, byte[] value, byte @Nullable [] previous) {
-        if (feeds.isEmpty() || ReservedKeys.isSystem(key)) {
+        if (feeds.isEmpty() || !ReservedKeys.isWatchable(key)) {
             return;
         }
         ChangePosition position = nextPosition(slot);
@@ -397,6 +405,14 @@ public final class Feeds {
         histories().forEach(history -> history.restartAt(ChangePosition.after(entries.version())));
         recount();
         waiters.wakeAll();
+    }
+
+    /** Resets the watches on the keys of one space, because the current command removes many of those keys. */
+    void restart(byte space) {
+        histories().stream()
+                .filter(history -> ReservedKeys.spaceOfPrefix(history.keys.bytes()) == space)
+                .forEach(this::restart);
+        recount();
     }
 
     /**

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.servicestate;
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CoordinationCommand;
+import io.elastickv.embedded.internal.command.HiddenCommand;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.RangeCommand;
 import io.elastickv.embedded.internal.command.TransactionCommand;
@@ -101,6 +102,14 @@ public record Footprint(
             return of(ephemeral.put());
         } else if (command instanceof RangeCommand.Delete range) {
             return ofRange(null, range.slot(), KeyRanges.accessible(range.keys()), true);
+        } else if (command instanceof HiddenCommand.DropPages drop) {
+            return new Footprint(
+                    null,
+                    Map.of(new ByteKey(HiddenRemoval.ownerOf(drop)), Access.EXCLUSIVE),
+                    List.of(new Range(drop.slot(), HiddenRemoval.pagesOf(drop), Access.EXCLUSIVE)),
+                    false);
+        } else if (command instanceof HiddenCommand.ClearSpace) {
+            return WHOLE_SHARD;
         } else if (command instanceof TransactionCommand.PrepareSlots prepare) {
             return ofParts(prepare.id(), prepare.parts());
         } else if (command instanceof TransactionCommand.CommitSlots commit) {

@@ -3,13 +3,16 @@ package io.elastickv.embedded.internal.servicestate;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.NavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Maps prefixes to values. Finding all prefixes of a key takes a few searches, however large the map is. */
+/**
+ * Maps prefixes to values. Finding all prefixes of a key takes a few searches, however large the map is. Thread-safe.
+ */
 final class PrefixIndex<T> {
-    private final TreeMap<byte[], T> sorted = new TreeMap<>(Arrays::compareUnsigned);
+    private final NavigableMap<byte[], T> sorted = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
 
     void put(byte[] prefix, T value) {
         sorted.put(prefix, value);
@@ -27,11 +30,19 @@ final class PrefixIndex<T> {
 
     /** Passes the value of each prefix of {@code key} to {@code action}, starting with the longest prefix. */
     void forEachOf(byte[] key, Consumer<T> action) {
+        forEachOf(key, 0, action);
+    }
+
+    /** Like {@link #forEachOf(byte[], Consumer)}, but skips the prefixes that are shorter than {@code minLength}. */
+    void forEachOf(byte[] key, int minLength, Consumer<T> action) {
         Map.Entry<byte[], T> candidate = sorted.floorEntry(key);
         while (candidate != null) {
             byte[] prefix = candidate.getKey();
             int common = Arrays.mismatch(prefix, key);
             if (common < 0 || common == prefix.length) {
+                if (prefix.length < minLength) {
+                    return;
+                }
                 action.accept(candidate.getValue());
                 candidate = sorted.lowerEntry(prefix);
             } else {

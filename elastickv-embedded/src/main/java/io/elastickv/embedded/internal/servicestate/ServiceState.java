@@ -18,6 +18,7 @@ public final class ServiceState {
 
     public final SystemEntries entries;
     public final Waiters waiters = new Waiters();
+    public final KeyWaits keyWaits;
     public final Feeds feeds;
     public final Intents intents;
     public final Decisions decisions;
@@ -33,6 +34,7 @@ public final class ServiceState {
     public ServiceState(ShardStore store, int firstSlot, int lastSlot, @Nullable ServiceState before) {
         this.store = store;
         this.entries = new SystemEntries(store, firstSlot, lastSlot);
+        this.keyWaits = new KeyWaits(store, entries, waiters);
         this.feeds = new Feeds(entries, waiters, before == null ? null : before.feeds);
         this.intents = new Intents(entries);
         this.decisions = new Decisions(entries);
@@ -44,6 +46,7 @@ public final class ServiceState {
 
     /** Writes an entry like {@link ShardStore#put}, and records the change for watches. */
     public void put(int slot, byte[] key, byte[] value, long version, long expiresAtMillis) {
+        keyWaits.changed(key);
         if (feeds.isEmpty()) {
             // Only a watch needs to know about the old entry, so a shard without watches does not read it.
             store.put(slot, key, value, version, expiresAtMillis);
@@ -74,6 +77,7 @@ public final class ServiceState {
         byte[] previous = previousValue(slot, key);
         long old = store.remove(slot, key);
         if (old != ShardStore.ABSENT) {
+            keyWaits.changed(key);
             feeds.changed(
                     slot, hadExpired(old) ? KeyChange.Kind.EXPIRE : KeyChange.Kind.DELETE, key, NO_VALUE, previous);
         }
@@ -90,6 +94,7 @@ public final class ServiceState {
      * @return the number of removed keys that had not expired
      */
     public long removeRange(int slot, KeyInterval keys) {
+        keyWaits.changed(slot, keys);
         return new RangeRemoval(this, store, slot, keys).run();
     }
 
@@ -109,6 +114,7 @@ public final class ServiceState {
     /** Removes all of the application's entries. Locks are kept. */
     public void clear() {
         feeds.restart();
+        keyWaits.forgetAll();
         entries.clearOthers();
     }
 }

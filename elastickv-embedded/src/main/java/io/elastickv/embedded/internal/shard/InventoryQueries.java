@@ -1,10 +1,12 @@
 package io.elastickv.embedded.internal.shard;
 
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.InventoryAnswer;
 import io.elastickv.embedded.internal.command.InventoryAnswer.Item;
 import io.elastickv.embedded.internal.command.InventoryQuery;
 import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.SlotReader;
 import io.elastickv.embedded.internal.storage.Timed;
@@ -112,7 +114,8 @@ final class InventoryQueries {
         TreeMap<byte[], Item> sorted = new TreeMap<>(Arrays::compareUnsigned);
         state.system.feeds.forEachHistory(query.slot(), last, nowMillis, (keys, bytes) -> {
             byte[] id = ByteWriter.encode(keys);
-            if (Arrays.compareUnsigned(id, query.after()) > 0) {
+            if (Arrays.compareUnsigned(id, query.after()) > 0
+                    && ReservedKeys.spaceOfPrefix(keys.bytes()) == HiddenKeys.VISIBLE) {
                 sorted.merge(id, new Item(id, 0, bytes, false), Item::plus);
             }
         });

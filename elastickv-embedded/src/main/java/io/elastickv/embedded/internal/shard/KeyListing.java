@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.shard;
 
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.ScanPosition;
@@ -55,36 +56,44 @@ final class KeyListing {
         return !ReservedKeys.isSystem(key) && (entry == null || !Timed.isExpired(entry.expiresAtMillis(), nowMillis));
     }
 
-    /** Returns a list with one random key from the slots {@code first} to {@code last}, or an empty list. */
-    static List<byte[]> randomKey(ShardStore store, int first, int last, long seed) {
+    /** Returns a list with one random key of a space from the slots {@code first} to {@code last}, or an empty list. */
+    static List<byte[]> randomKey(ShardStore store, byte space, int first, int last, long seed) {
         SplittableRandom random = new SplittableRandom(seed);
-        int slot = randomSlot(store, first, last, random);
+        int slot = randomSlot(store, space, first, last, random);
         long start = ScanPosition.order(slot, random.nextInt(HASHES));
         List<byte[]> candidates = new ArrayList<>();
-        addCandidates(store, start, ScanPosition.order(slot + 1, 0), candidates);
-        addCandidates(store, ScanPosition.order(slot, 0), start, candidates);
+        addCandidates(store, space, start, ScanPosition.order(slot + 1, 0), candidates);
+        addCandidates(store, space, ScanPosition.order(slot, 0), start, candidates);
         if (candidates.isEmpty()) {
             // All keys of the chosen slot have expired.
-            addCandidates(store, start, ScanPosition.order(last + 1, 0), candidates);
-            addCandidates(store, ScanPosition.order(first, 0), start, candidates);
+            addCandidates(store, space, start, ScanPosition.order(last + 1, 0), candidates);
+            addCandidates(store, space, ScanPosition.order(first, 0), start, candidates);
         }
         return candidates.isEmpty() ? List.of() : List.of(candidates.get(random.nextInt(candidates.size())));
     }
 
+    /** Returns the number of keys of a space in the slots {@code first} to {@code last}. */
+    static long count(ShardStore store, byte space, int first, int last) {
+        return space == HiddenKeys.VISIBLE
+                ? store.countKeys(first, last)
+                : store.countMap(ReservedKeys.systemPrefix(space), first, last, store.logTimeMillis());
+    }
+
     /** Picks a slot with a probability that is proportional to its number of keys. */
-    private static int randomSlot(ShardStore store, int first, int last, SplittableRandom random) {
-        long skip = random.nextLong(Math.max(1, store.countKeys(first, last)));
+    private static int randomSlot(ShardStore store, byte space, int first, int last, SplittableRandom random) {
+        long skip = random.nextLong(Math.max(1, count(store, space, first, last)));
         int slot = first;
-        while (slot < last && (skip -= store.countKeys(slot, slot)) >= 0) {
+        while (slot < last && (skip -= count(store, space, slot, slot)) >= 0) {
             slot++;
         }
         return slot;
     }
 
-    private static void addCandidates(ShardStore store, long fromOrder, long endOrder, List<byte[]> candidates) {
+    private static void addCandidates(
+            ShardStore store, byte space, long fromOrder, long endOrder, List<byte[]> candidates) {
         long position = fromOrder;
         while (position < endOrder && candidates.size() < CANDIDATES) {
-            ScanResult page = store.scan(position, endOrder, CANDIDATES - candidates.size());
+            ScanResult page = store.scan(space, position, endOrder, CANDIDATES - candidates.size());
             candidates.addAll(page.keys());
             position = page.nextOrder();
         }

@@ -1,11 +1,13 @@
 package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.ScanPosition;
+import io.elastickv.embedded.internal.command.SpaceQuery;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.servicestate.ServiceState;
 import io.elastickv.embedded.internal.storage.ScanResult;
@@ -78,9 +80,6 @@ final class QueryExecutor {
         if (query instanceof Query.GetMany many) {
             return getMany(many.keys(), readTimeMillis, linearizable);
         }
-        if (query instanceof Query.Scan scan) {
-            return scan(ScanPosition.ofCursor(scan.cursor()), scan.limit());
-        }
         if (query instanceof Query.Size) {
             return new QueryResult.Count(owned.isEmpty() ? 0 : store.countKeys(owned.first(), owned.last()));
         }
@@ -89,17 +88,26 @@ final class QueryExecutor {
                     ? new QueryResult.Count(store.countKeys(size.slot(), size.slot()))
                     : wrongShard;
         }
-        if (query instanceof Query.CountSlots count) {
-            return count(count.first(), count.last());
-        }
         if (query instanceof Query.SlotKeys keys) {
             return owned.contains(keys.slot())
                     ? store.read(keys.slot(), slot -> KeyListing.ofSlot(slot, keys.limit()))
                     : wrongShard;
         }
+        return query instanceof SpaceQuery hidden
+                ? answerInSpace(hidden.space(), hidden.query())
+                : answerInSpace(HiddenKeys.VISIBLE, query);
+    }
+
+    private QueryResult answerInSpace(byte space, Query query) {
+        if (query instanceof Query.Scan scan) {
+            return scan(space, ScanPosition.ofCursor(scan.cursor()), scan.limit());
+        }
+        if (query instanceof Query.CountSlots count) {
+            return count(space, count.first(), count.last());
+        }
         long seed = ((Query.RandomKey) query).seed();
         return new QueryResult.Keys(
-                owned.isEmpty() ? List.of() : KeyListing.randomKey(store, owned.first(), owned.last(), seed));
+                owned.isEmpty() ? List.of() : KeyListing.randomKey(store, space, owned.first(), owned.last(), seed));
     }
 
     private @Nullable Blocker blocker(Query query, long readTimeMillis) {
@@ -248,20 +256,20 @@ final class QueryExecutor {
         return NO_TIME;
     }
 
-    private QueryResult count(int first, int last) {
+    private QueryResult count(byte space, int first, int last) {
         if (!owned.contains(first)) {
             return wrongShard;
         }
         int end = Math.min(last, owned.endOfRun(first));
-        return new QueryResult.Counted(store.countKeys(first, end), end);
+        return new QueryResult.Counted(KeyListing.count(store, space, first, end), end);
     }
 
-    private QueryResult scan(ScanPosition from, int limit) {
+    private QueryResult scan(byte space, ScanPosition from, int limit) {
         if (!owned.contains(from.slot())) {
             return wrongShard;
         }
         int behindRun = owned.endOfRun(from.slot()) + 1;
-        ScanResult found = store.scan(from.order(), ScanPosition.order(behindRun, 0), limit);
+        ScanResult found = store.scan(space, from.order(), ScanPosition.order(behindRun, 0), limit);
         meter.scanned(from.slot(), sizeOf(found.keys()));
         int slot = (int) (found.nextOrder() >>> 32);
         long next = slot == ScanPosition.SLOTS

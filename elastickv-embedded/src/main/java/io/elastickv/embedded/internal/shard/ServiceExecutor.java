@@ -4,10 +4,12 @@ import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.CoordinationCommand;
+import io.elastickv.embedded.internal.command.HiddenCommand;
 import io.elastickv.embedded.internal.command.HistoryCommand;
 import io.elastickv.embedded.internal.command.RangeCommand;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionResult;
+import io.elastickv.embedded.internal.servicestate.HiddenRemoval;
 import io.elastickv.embedded.internal.servicestate.KeyRanges;
 import io.elastickv.embedded.internal.servicestate.ServiceState;
 import io.elastickv.embedded.internal.storage.ShardStore;
@@ -22,12 +24,14 @@ final class ServiceExecutor {
     private final ServiceState system;
     private final CommandExecutor data;
     private final TransactionExecutor transactions;
+    private final HiddenRemoval hidden;
 
     ServiceExecutor(long epoch, SlotRanges owned, ShardStore store, ServiceState system, CommandExecutor data) {
         this.wrongShard = new CommandResult.WrongShard(epoch);
         this.owned = owned;
         this.system = system;
         this.data = data;
+        this.hidden = new HiddenRemoval(system, store);
         this.transactions = new TransactionExecutor(store, system, data);
     }
 
@@ -56,6 +60,9 @@ final class ServiceExecutor {
             return system.leases.execute(lease, this::onData);
         } else if (command instanceof RangeCommand range) {
             return onRange(range);
+        } else if (command instanceof HiddenCommand removal) {
+            Blocker blocker = system.intents.admit(removal);
+            return blocker == null ? hidden.execute(removal) : new CommandResult.Blocked(blocker);
         } else if (command instanceof TransactionCommand step) {
             return transactions.execute(step);
         }

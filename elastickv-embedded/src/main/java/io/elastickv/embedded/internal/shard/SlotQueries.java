@@ -1,7 +1,9 @@
 package io.elastickv.embedded.internal.shard;
 
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.command.CoordinationQuery;
 import io.elastickv.embedded.internal.command.InventoryQuery;
+import io.elastickv.embedded.internal.command.KeyWaitQuery;
 import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.SlotAnswer;
@@ -45,6 +47,8 @@ final class SlotQueries {
             return state.system.leases.answer(turn, now);
         } else if (query instanceof TransactionQuery observe) {
             return TransactionQueries.answer(state, observe, version, now);
+        } else if (query instanceof KeyWaitQuery wait) {
+            return state.system.keyWaits.answer(wait, now);
         } else if (query instanceof InventoryQuery inventory) {
             return InventoryQueries.answer(state, inventory, now);
         }
@@ -59,6 +63,11 @@ final class SlotQueries {
 
     static @Nullable StoredValue withoutValue(@Nullable EntryInfo entry) {
         return entry == null ? null : new StoredValue(NOTHING, entry.version(), entry.expiresAtMillis());
+    }
+
+    /** A hidden key is listed only if the query's prefix names the key's space. Other system keys are never listed. */
+    private static boolean isListed(SlotQuery.Entries query, byte[] key) {
+        return !ReservedKeys.isSystem(key) || ReservedKeys.spaceOfPrefix(query.prefix()) != HiddenKeys.VISIBLE;
     }
 
     /** Counts the entries of a map from the store's counters. The query's prefix must be that of the whole map. */
@@ -88,7 +97,7 @@ final class SlotQueries {
                 StoredValue value = query.detail() == Detail.VALUES
                         ? store.get(slot, key)
                         : withoutValue(store.describe(slot, key));
-                if (value == null || Timed.isExpired(value.expiresAtMillis(), now) || ReservedKeys.isSystem(key)) {
+                if (value == null || Timed.isExpired(value.expiresAtMillis(), now) || !isListed(query, key)) {
                     continue;
                 }
                 found.add(new MergeChunk.Entry(key, value));

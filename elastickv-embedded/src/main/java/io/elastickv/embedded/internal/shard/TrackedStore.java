@@ -288,8 +288,8 @@ final class TrackedStore implements ShardStore {
     }
 
     @Override
-    public ScanResult scan(long fromOrder, long endOrder, int limit) {
-        return store.scan(fromOrder, endOrder, limit);
+    public ScanResult scan(byte space, long fromOrder, long endOrder, int limit) {
+        return store.scan(space, fromOrder, endOrder, limit);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.storage;
 
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
@@ -195,7 +196,12 @@ public interface ShardStore extends AutoCloseable {
      * @param fromOrder the first position; see {@link io.elastickv.embedded.internal.command.ScanPosition#order()}
      * @param endOrder the position at which the scan ends, exclusive
      */
-    ScanResult scan(long fromOrder, long endOrder, int limit);
+    default ScanResult scan(long fromOrder, long endOrder, int limit) {
+        return scan(HiddenKeys.VISIBLE, fromOrder, endOrder, limit);
+    }
+
+    /** Like {@link #scan(long, long, int)}, but returns the keys of one of the spaces of {@link HiddenKeys}. */
+    ScanResult scan(byte space, long fromOrder, long endOrder, int limit);
 
     /** Returns up to {@code limit} keys that have expired by {@code nowMillis}. Other keys are not visited. */
     List<byte[]> collectExpired(long nowMillis, int limit);
@@ -213,7 +219,7 @@ public interface ShardStore extends AutoCloseable {
      * {@code nowMillis}. The method reads counters instead of visiting every entry. It visits only the expired keys
      * that are still stored, in order to subtract them.
      *
-     * @param mapPrefix the result of {@link ReservedKeys#mapPrefix}
+     * @param mapPrefix the result of {@link ReservedKeys#mapPrefix}, or the prefix of a space of hidden keys
      */
     long countMap(byte[] mapPrefix, int first, int last, long nowMillis);
 

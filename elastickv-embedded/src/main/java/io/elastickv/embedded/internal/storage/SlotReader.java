@@ -45,6 +45,13 @@ public interface SlotReader {
     long countExpired(KeyInterval interval, long nowMillis);
 
     /**
+     * Returns non-empty intervals that together contain all keys of a space and no other key.
+     *
+     * @param space a space of hidden keys, or 0 for the keys that applications see
+     */
+    List<KeyInterval> intervalsOf(byte space);
+
+    /**
      * Returns whether a key of this slot may have expired by {@code nowMillis}. If the result is false, the caller can
      * list keys without checking their expiry times. Takes constant time.
      */

@@ -58,6 +58,7 @@ final class FunctionRunner {
                         request.id(),
                         transaction -> apply(request, transaction),
                         request.argument().length(),
+                        request.internal(),
                         threads,
                         blocking)
                 .thenApply(result -> FunctionAnswer.of(result, contended));

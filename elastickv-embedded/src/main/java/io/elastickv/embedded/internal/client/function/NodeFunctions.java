@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.txn.CallExecutor;
 import io.elastickv.embedded.internal.client.txn.Transactions;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.transport.RpcCallback;
@@ -29,6 +30,11 @@ public final class NodeFunctions implements Functions {
         /** Returns whether this node has a connection to the peer. */
         boolean reaches(String peer);
     }
+
+    /**
+     * The limit on the keys and the argument of an internal call, which keeps the request below the size of a message.
+     */
+    private static final long MAX_INTERNAL_REQUEST_BYTES = 24 << 20;
 
     private final Store store;
     private final FunctionRunner runner;
@@ -88,8 +94,10 @@ public final class NodeFunctions implements Functions {
 
     /** Implements {@link io.elastickv.api.internal.NodeInternals#call}. */
     public CompletableFuture<Bytes> callInternal(String name, List<Bytes> keys, Bytes argument, Duration timeout) {
-        return onCallbackThread(() ->
-                start(store.direct().withTimeout(timeout), newRequest(name, true, List.copyOf(keys), argument), false));
+        return onCallbackThread(() -> start(
+                store.direct().withTimeout(timeout),
+                newRequest(name, true, store.isActive(ClusterVersion.THIRD), List.copyOf(keys), argument),
+                false));
     }
 
     private CompletableFuture<Bytes> onCallbackThread(Supplier<CompletableFuture<Bytes>> call) {
@@ -97,18 +105,23 @@ public final class NodeFunctions implements Functions {
     }
 
     private static FunctionRequest newRequest(String name, boolean transactional, List<Bytes> keys, Bytes argument) {
+        return newRequest(name, transactional, false, keys, argument);
+    }
+
+    private static FunctionRequest newRequest(
+            String name, boolean transactional, boolean internal, List<Bytes> keys, Bytes argument) {
         ApiMapping.checkName(name);
         ApiMapping.checkValue(argument);
         if (keys.isEmpty()) {
             throw ApiMapping.invalid("function " + name + " was called without keys; pass at least one key");
         }
-        Transactions.checkKeys(keys);
+        Transactions.checkKeys(keys, internal);
         long bytes = argument.length() + keys.stream().mapToLong(Bytes::length).sum();
-        if (bytes > (long) Limits.MAX_VALUE_BYTES + Transaction.MAX_BYTES) {
+        if (bytes > (internal ? MAX_INTERNAL_REQUEST_BYTES : (long) Limits.MAX_VALUE_BYTES + Transaction.MAX_BYTES)) {
             throw ApiMapping.invalid("the keys and the argument of function " + name + " have " + bytes
                     + " bytes, which is too large; pass fewer keys or a smaller argument");
         }
-        return new FunctionRequest(name, transactional, keys, argument, 0, null);
+        return new FunctionRequest(name, transactional, internal, keys, argument, 0, null);
     }
 
     private CompletableFuture<Bytes> start(Store caller, FunctionRequest request, boolean blocking) {

@@ -3,10 +3,13 @@ package io.elastickv.embedded.internal.client.hidden;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.embedded.internal.client.ScanCalls;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.function.NodeFunctions;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Futures;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -17,10 +20,12 @@ import org.jspecify.annotations.Nullable;
 public final class StoreInternals implements NodeInternals {
     private final Store store;
     private final NodeFunctions functions;
+    private final ChangeWaits waits;
 
     public StoreInternals(Store store, NodeFunctions functions) {
         this.store = store;
         this.functions = functions;
+        this.waits = new ChangeWaits(store);
     }
 
     @Override
@@ -30,7 +35,7 @@ public final class StoreInternals implements NodeInternals {
 
     @Override
     public CompletableFuture<@Nullable Void> awaitChange(Bytes key, long version) {
-        throw new UnsupportedOperationException("awaitChange is not built yet");
+        return waits.await(key, version);
     }
 
     @Override
@@ -40,21 +45,23 @@ public final class StoreInternals implements NodeInternals {
 
     @Override
     public CompletableFuture<Long> size(byte space) {
-        throw new UnsupportedOperationException("size is not built yet");
+        return Futures.guarded(() -> store.future(ScanCalls.size(space)));
     }
 
     @Override
     public CompletableFuture<ScanPage> scan(byte space, ScanCursor cursor, int limit) {
-        throw new UnsupportedOperationException("scan is not built yet");
+        return Futures.guarded(() -> store.future(ScanCalls.scan(space, cursor, limit)));
     }
 
     @Override
     public CompletableFuture<Optional<Bytes>> randomKey(byte space) {
-        throw new UnsupportedOperationException("randomKey is not built yet");
+        return Futures.guarded(() -> store.future(ScanCalls.randomKey(space)));
     }
 
     @Override
     public CompletableFuture<@Nullable Void> clear(byte space) {
-        throw new UnsupportedOperationException("clear is not built yet");
+        return space == HiddenKeys.VISIBLE && !supportsCollections()
+                ? store.async().clear()
+                : store.<@Nullable Void>future(ScanCalls.clear(space));
     }
 }

@@ -37,7 +37,7 @@ final class Attempt implements AutoCloseable {
      */
     private static final int PREFETCH_BYTES = 2 << 20;
 
-    final Draft draft = new Draft();
+    final Draft draft = new Draft(this::isProbablyUnwatched);
 
     private final Store store;
     private final Coordinators coordinators;
@@ -312,8 +312,8 @@ final class Attempt implements AutoCloseable {
      */
     CompletableFuture<Boolean> commit() {
         return Futures.guarded(() -> {
-            SlotBatches batches = draft.toBatches(this::isProbablyUnwatched);
-            return coordinator.commit(batches).thenApply(result -> {
+            SlotBatches batches = draft.toBatches();
+            return coordinator.commit(batches, draft.allowedOnFullNode).thenApply(result -> {
                 boolean applied = TwoPhaseCommit.isApplied(result);
                 if (applied && locks != null) {
                     locks.committed(batches);
@@ -332,7 +332,7 @@ final class Attempt implements AutoCloseable {
     private boolean isProbablyUnwatched(Bytes key) {
         ShardStateMachine replica =
                 first && store.isActive(ClusterVersion.THIRD) ? store.localReplica(KeySlot.of(key)) : null;
-        return replica != null && !replica.system().feeds.usage().isWatched();
+        return replica != null && !replica.system().feeds.mayBeWatched(UnsafeBytes.array(key));
     }
 
     /**

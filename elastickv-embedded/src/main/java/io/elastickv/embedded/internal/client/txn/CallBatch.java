@@ -37,6 +37,7 @@ final class CallBatch {
     static final int MAX_CALLS = 256;
 
     private static final long MAX_BYTES = 256 << 10;
+    private static final long MAX_BYTES_WITH_OVERWRITTEN = 2 << 20;
     private static final long MAX_RUNNING_NANOS = 20_000_000L;
 
     /**
@@ -178,7 +179,8 @@ final class CallBatch {
         Draft draft = attempt.draft;
         return calls.isEmpty()
                 || (calls.size() < maxCalls
-                        && draft.bytes() < MAX_BYTES
+                        && draft.committedBytes() < MAX_BYTES
+                        && draft.bytes() < MAX_BYTES_WITH_OVERWRITTEN
                         && draft.readKeys.size() < Transaction.MAX_KEYS
                         && !draft.hasImminentExpiry()
                         && store.nanoTime() - runningUntilNanos < 0);

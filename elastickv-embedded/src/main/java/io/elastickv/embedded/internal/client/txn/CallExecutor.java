@@ -111,6 +111,7 @@ public final class CallExecutor {
      *
      * @param id identifies the call if it may be sent more than once, and is null otherwise
      * @param argumentBytes the size of the argument that the body keeps in memory
+     * @param internal whether the higher limits of internal calls apply
      */
     public CompletableFuture<CallResult> callFunction(
             Store caller,
@@ -118,6 +119,7 @@ public final class CallExecutor {
             @Nullable CallId id,
             Function<Transaction, Bytes> body,
             int argumentBytes,
+            boolean internal,
             Executor threads,
             boolean blocking) {
         List<Bytes> declared = keys;
@@ -128,9 +130,10 @@ public final class CallExecutor {
             declared = Stream.concat(keys.stream(), Stream.of(record.key)).toList();
             run = transaction -> record.runOnce(transaction, body);
         }
-        return submitWithTimer(
-                new QueuedCall<>(QueuedCall.Kind.SHARED_AT_LEADER, declared, run, threads, caller, blocking),
-                argumentBytes);
+        QueuedCall<CallResult> call =
+                new QueuedCall<>(QueuedCall.Kind.SHARED_AT_LEADER, declared, run, threads, caller, blocking);
+        call.internal = internal;
+        return submitWithTimer(call, argumentBytes);
     }
 
     /**
@@ -189,7 +192,7 @@ public final class CallExecutor {
      * calls are therefore rejected, like any other asynchronous write on an overloaded node.
      */
     CompletableFuture<Boolean> commit(Attempt attempt, List<QueuedCall<?>> calls) {
-        long bytes = attempt.draft.bytes();
+        long bytes = attempt.draft.committedBytes();
         if (committingBytes.get() > MemoryLimits.HERE.pendingBytes()
                 && calls.stream().noneMatch(call -> call.blocking)) {
             return CompletableFuture.failedFuture(tooManyCalls());

@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Limits;
 import io.elastickv.api.Transaction;
+import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import java.util.HashSet;
 import java.util.List;
@@ -20,6 +21,8 @@ final class CallSize {
 
     private final Set<Bytes> keys = new HashSet<>();
     private final List<Bytes> declaredKeys;
+    private final int maxKeys;
+    private final long maxBytes;
     private long bytes;
     private int rangeEntries;
 
@@ -33,14 +36,17 @@ final class CallSize {
      *     transaction is normally limited to {@link Transaction#MAX_KEYS} keys and {@link Transaction#MAX_BYTES} bytes.
      *     If this list is not empty, and its keys and all keys that the transaction uses are in one slot, only the
      *     higher limit {@link Limits#MAX_BATCH_BYTES} applies.
+     * @param internal whether the higher limits of {@link NodeInternals#call} apply across slots
      */
-    CallSize(List<Bytes> declaredKeys) {
+    CallSize(List<Bytes> declaredKeys, boolean internal) {
+        this.maxKeys = internal ? NodeInternals.MAX_CALL_KEYS : Transaction.MAX_KEYS;
+        this.maxBytes = internal ? NodeInternals.MAX_CALL_BYTES : Transaction.MAX_BYTES;
         this.declaredKeys = declaredKeys;
     }
 
     /** Checks the keys that a caller has named in advance. */
-    static void checkDeclared(List<Bytes> keys) {
-        CallSize size = new CallSize(keys);
+    static void checkDeclared(List<Bytes> keys, boolean internal) {
+        CallSize size = new CallSize(keys, internal);
         for (Bytes key : keys) {
             ApiMapping.checkKey(key);
             size.add(key, 0);
@@ -62,7 +68,7 @@ final class CallSize {
 
     void add(Bytes key, int addedValueBytes) {
         bytes += addedValueBytes + (keys.add(key) ? key.length() : 0);
-        if (keys.size() <= Transaction.MAX_KEYS && bytes <= Transaction.MAX_BYTES) {
+        if (keys.size() <= maxKeys && bytes <= maxBytes) {
             return;
         }
         if (slot == NO_SLOT && !declaredKeys.isEmpty()) {
@@ -72,7 +78,7 @@ final class CallSize {
         inOneSlot &= KeySlot.of(key) == slot;
         if (!inOneSlot) {
             throw ApiMapping.invalid("the transaction uses " + keys.size() + " keys and " + bytes
-                    + " bytes, but the limits are " + Transaction.MAX_KEYS + " keys and " + Transaction.MAX_BYTES
+                    + " bytes, but the limits are " + maxKeys + " keys and " + maxBytes
                     + " bytes; split it into smaller transactions");
         }
         if (bytes > MAX_BYTES_IN_ONE_SLOT) {

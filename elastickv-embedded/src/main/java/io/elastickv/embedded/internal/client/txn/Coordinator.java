@@ -57,10 +57,10 @@ public final class Coordinator {
         return node.onClose(release);
     }
 
-    private TwoPhaseCommit newPart(List<Part> parts, boolean perShard) {
+    private TwoPhaseCommit newPart(Store sender, List<Part> parts, boolean perShard) {
         TransactionId id =
                 new TransactionId(beganMillis, nextPart++, parts.get(0).slot(), node.commitDeadlineMillis());
-        return new TwoPhaseCommit(node.running, store, id, parts, perShard, deadlineNanos);
+        return new TwoPhaseCommit(node.running, sender, id, parts, perShard, deadlineNanos);
     }
 
     /**
@@ -70,7 +70,7 @@ public final class Coordinator {
      */
     TwoPhaseCommit newLockingPart(SlotBatches batches) {
         hasLocks = true;
-        return newPart(batches.parts(), false);
+        return newPart(store, batches.parts(), false);
     }
 
     /**
@@ -81,13 +81,19 @@ public final class Coordinator {
      *     nothing was changed. The result is then {@link CommandResult.Blocked} or {@link TransactionResult.Decided}.
      */
     public CompletableFuture<CommandResult> commit(SlotBatches batches) {
+        return commit(batches, false);
+    }
+
+    /** Like {@link #commit(SlotBatches)}. If {@code evenIfFull} is true, a full node does not prevent the commit. */
+    CompletableFuture<CommandResult> commit(SlotBatches batches, boolean evenIfFull) {
+        Store sender = evenIfFull ? store.evenIfFull() : store;
         List<Part> parts = batches.parts();
         boolean perShard = store.isActive(ClusterVersion.THIRD);
         if (!perShard && parts.size() == 1 && !hasLocks) {
             Command.AtomicBatch batch = parts.get(0).batch();
-            return store.until(deadlineNanos).write(parts.get(0).slot(), batch, ByteWriter.sizeOf(batch));
+            return sender.until(deadlineNanos).write(parts.get(0).slot(), batch, ByteWriter.sizeOf(batch));
         }
-        return newPart(parts, perShard).run().thenApply(result -> {
+        return newPart(sender, parts, perShard).run().thenApply(result -> {
             if (result instanceof TransactionResult.Decided late) {
                 node.sawShardTime(late.millis());
             }

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.client.txn;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Fence;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.ExpiryRule;
@@ -50,6 +51,10 @@ final class Draft {
             return version != 0;
         }
 
+        boolean isPut() {
+            return value != null && !onlyExpiry;
+        }
+
         int valueBytes() {
             return value == null || onlyExpiry ? 0 : value.length();
         }
@@ -91,8 +96,22 @@ final class Draft {
     @Nullable
     RangeOverlay overlay;
 
+    /** Whether every call that has written a key may commit although the memory of a node is full. */
+    boolean allowedOnFullNode = true;
+
+    /** Returns true for a key that probably nobody is watching. */
+    private final Predicate<Bytes> isProbablyUnwatched;
+
     private long bytes;
+
+    /** The part of {@link #bytes} that belongs to overwritten puts, which the commit will probably leave out. */
+    private long overwrittenBytes;
+
     private boolean hasImminentExpiry;
+
+    Draft(Predicate<Bytes> isProbablyUnwatched) {
+        this.isProbablyUnwatched = isProbablyUnwatched;
+    }
 
     /** Returns the latest write of a key by a finished call, or null if there is none. */
     @Nullable
@@ -113,7 +132,10 @@ final class Draft {
             bytes += write.valueBytes() - (replaced == null ? 0 : replaced.valueBytes());
             return;
         }
-        latestWrites.put(key, write);
+        Write previous = latestWrites.put(key, write);
+        if (previous != null && previous.isPut() && write.isPut() && (isPage(key) || isProbablyUnwatched.test(key))) {
+            overwrittenBytes += key.length() + previous.valueBytes();
+        }
         steps.add(write.toStep(key));
         bytes += key.length() + write.valueBytes();
         hasImminentExpiry |= write.expiry instanceof ExpiryChange.At at
@@ -135,6 +157,16 @@ final class Draft {
         return bytes;
     }
 
+    /** Returns the expected size of the keys and values in the commit, which leaves out some overwritten puts. */
+    long committedBytes() {
+        return bytes - overwrittenBytes;
+    }
+
+    /** Returns whether a key holds a page of a collection. A page cannot be watched. */
+    private static boolean isPage(Bytes key) {
+        return HiddenKeys.spaceOf(key) == HiddenKeys.PAGE;
+    }
+
     boolean hasWrites() {
         return !steps.isEmpty() || !systemWrites.isEmpty();
     }
@@ -143,14 +175,15 @@ final class Draft {
      * Returns the batches that commit the writes collected in this draft. The batches apply only under two conditions.
      * The data that was read must be unchanged. Every lock that a call has required (a fence) must still be held.
      *
-     * @param isProbablyUnwatched returns true for a key that probably nobody is watching. If such a key is put twice in
-     *     a row, only the second put is sent, because only a watch could see the first value. In case the guess is
-     *     wrong, the commit gets an extra condition that makes it fail if the key has a watch.
+     * <p>If a key that probably has no watch is put twice in a row, only the second put is sent, because only a watch
+     * could see the first value. In case the key does have a watch, the commit gets an extra condition that makes the
+     * commit fail.
      */
-    SlotBatches toBatches(Predicate<Bytes> isProbablyUnwatched) {
+    SlotBatches toBatches() {
         SlotBatches batches = new SlotBatches();
         Set<Bytes> unwatched = new LinkedHashSet<>();
-        withoutOverwrittenPuts(key -> unwatched.contains(key) || (isProbablyUnwatched.test(key) && unwatched.add(key)))
+        withoutOverwrittenPuts(key ->
+                        unwatched.contains(key) || isPage(key) || (isProbablyUnwatched.test(key) && unwatched.add(key)))
                 .forEach(batches::add);
         unwatched.forEach(key -> batches.require(UnsafeBytes.array(key), new Precondition.Unwatched()));
         systemWrites.forEach((key, write) -> batches.add(write.toStep(key)));

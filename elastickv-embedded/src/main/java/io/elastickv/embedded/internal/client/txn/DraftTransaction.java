@@ -9,6 +9,7 @@ import io.elastickv.api.KeyRange;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.VersionedValue;
+import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.StoreRange;
@@ -35,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * The {@link Transaction} that is passed to one run of the application's code. The writes stay in this object until the
  * code has returned, so code that throws an exception changes nothing.
  */
-final class DraftTransaction implements Transaction {
+final class DraftTransaction implements Transaction, NodeInternals.InternalTransaction {
 
     private final Attempt attempt;
     private final Draft draft;
@@ -52,6 +53,7 @@ final class DraftTransaction implements Transaction {
     private final Map<Bytes, Bytes> tombstones = new LinkedHashMap<>();
     private final Set<Fence> fences = new LinkedHashSet<>();
     private final Map<TransactionalMap<?, ?>, Integer> putsByMap = new LinkedHashMap<>();
+    private boolean allowedOnFullNode;
     private boolean ended;
 
     DraftTransaction(Attempt attempt, CallSize size, long deadlineNanos, boolean onlyCommittedData) {
@@ -298,6 +300,11 @@ final class DraftTransaction implements Transaction {
         fences.add(fence);
     }
 
+    @Override
+    public void allowOnFullNode() {
+        allowedOnFullNode = true;
+    }
+
     boolean hasWrites() {
         return !writes.isEmpty();
     }
@@ -326,6 +333,7 @@ final class DraftTransaction implements Transaction {
         writes.forEach((key, write) -> draft.add(
                 key, write, write.expiry() instanceof ExpiryChange.At ? attempt.latestLeaderMillis(key) : wallMillis));
         draft.fences.addAll(fences);
+        draft.allowedOnFullNode &= allowedOnFullNode || writes.isEmpty();
     }
 
     /**

@@ -61,6 +61,9 @@ final class QueuedCall<T extends @Nullable Object> {
 
     volatile List<Bytes> keys;
 
+    /** Whether the higher limits of internal calls apply. Set before the call is queued. */
+    boolean internal;
+
     /** The queue to which the call was added. Guarded by the lock of the {@link CallExecutor}. */
     @Nullable
     CallQueue queue;
@@ -132,7 +135,7 @@ final class QueuedCall<T extends @Nullable Object> {
      */
     void run(Attempt attempt) {
         DraftTransaction transaction =
-                new DraftTransaction(attempt, new CallSize(keysOfCaller), deadlineNanos, hasLearnedKeys());
+                new DraftTransaction(attempt, new CallSize(keysOfCaller, internal), deadlineNanos, hasLearnedKeys());
         CompletableFuture<T> outcome = new CompletableFuture<>();
         try {
             outcome.complete(body.apply(transaction));

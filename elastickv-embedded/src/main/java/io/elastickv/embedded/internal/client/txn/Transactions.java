@@ -60,8 +60,13 @@ public final class Transactions implements Store.AcrossSlots {
 
     /** Validates the keys that a caller has declared, and returns them without duplicates. */
     public static List<Bytes> checkKeys(Collection<Bytes> keys) {
+        return checkKeys(keys, false);
+    }
+
+    /** Like {@link #checkKeys(Collection)}. If {@code internal} is true, the limits of internal calls apply. */
+    public static List<Bytes> checkKeys(Collection<Bytes> keys, boolean internal) {
         List<Bytes> distinct = List.copyOf(new LinkedHashSet<>(keys));
-        CallSize.checkDeclared(distinct);
+        CallSize.checkDeclared(distinct, internal);
         return distinct;
     }
 
@@ -119,7 +124,7 @@ public final class Transactions implements Store.AcrossSlots {
 
     @Override
     public Map<Bytes, VersionedValue> snapshot(Store store, Collection<Bytes> keys) {
-        CallSize size = new CallSize(List.of());
+        CallSize size = new CallSize(List.of(), false);
         for (Bytes key : keys) {
             ApiMapping.checkKey(key);
             size.add(key, 0);

@@ -6,6 +6,7 @@ import io.elastickv.api.ScanCursor;
 import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.VersionedValue;
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.KeySelector;
@@ -159,7 +160,7 @@ public record EntryPage(
         if (keys.exact()) {
             return listed(keys, List.of(UnsafeBytes.wrap(keys.bytes())), 1, null);
         }
-        return ReservedKeys.isOfMap(keys.bytes())
+        return ReservedKeys.isOfMap(keys.bytes()) || ReservedKeys.spaceOfPrefix(keys.bytes()) != HiddenKeys.VISIBLE
                 ? ofMap(keys.bytes(), SlotQuery.Entries.Detail.VALUES)
                 : scanned(keys, ScanCursor.START);
     }

@@ -41,6 +41,11 @@ record EmptySlot(long logTimeMillis) implements SlotReader {
     }
 
     @Override
+    public List<KeyInterval> intervalsOf(byte space) {
+        return List.of();
+    }
+
+    @Override
     public boolean mayHaveExpired(long nowMillis) {
         return false;
     }

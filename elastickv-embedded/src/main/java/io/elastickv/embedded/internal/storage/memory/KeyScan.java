@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.storage.memory;
 
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.command.ScanPosition;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.ScanResult;
@@ -24,15 +25,17 @@ final class KeyScan {
      */
     private static final int MAX_SKIPPED_KEYS = 10_000;
 
-    private static final byte[] ANY_PREFIX = {};
-
     private final ShardStore store;
+    private final byte space;
+    private final byte[] prefix;
     private final int limit;
     private final List<byte[]> found = new ArrayList<>();
     private long bytes;
     private int skipped;
 
-    KeyScan(ShardStore store, int limit) {
+    KeyScan(ShardStore store, byte space, int limit) {
+        this.space = space;
+        this.prefix = space == HiddenKeys.VISIBLE ? new byte[0] : ReservedKeys.systemPrefix(space);
         this.store = store;
         this.limit = limit;
     }
@@ -66,7 +69,7 @@ final class KeyScan {
         // If the scan has skipped many keys (such as expired ones), it will probably skip more, so read more keys at
         // once. Many short reads would be slow, because each read of a small slot sorts all its keys.
         int wanted = limit - found.size();
-        ScanIndex.Slice slice = slot.scan((int) from, endHash, Math.max(wanted, skipped));
+        ScanIndex.Slice slice = slot.scan(space, (int) from, endHash, Math.max(wanted, skipped));
         long nowMillis = slot.logTimeMillis();
         boolean checkEntries = slot.hasDeadEntries() || slot.mayHaveExpired(nowMillis);
         byte[] previous = null;
@@ -74,7 +77,7 @@ final class KeyScan {
             if (previous != null && found.size() >= limit && ScanPosition.hash(key) != ScanPosition.hash(previous)) {
                 return ScanPosition.order(slot.number, ScanPosition.hash(key));
             }
-            if (ReservedKeys.isSystem(key) || (checkEntries && !isLive(slot.describe(key), nowMillis))) {
+            if (ReservedKeys.isServiceState(key) || (checkEntries && !isLive(slot.describe(key), nowMillis))) {
                 skipped++;
             } else {
                 found.add(key);
@@ -92,6 +95,6 @@ final class KeyScan {
     }
 
     private long startOfNextSlot(long position) {
-        return ScanPosition.order(store.nextSlot((int) (position >>> Integer.SIZE) + 1, ANY_PREFIX), 0);
+        return ScanPosition.order(store.nextSlot((int) (position >>> Integer.SIZE) + 1, prefix), 0);
     }
 }

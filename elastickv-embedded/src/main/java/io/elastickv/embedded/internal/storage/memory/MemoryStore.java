@@ -410,8 +410,8 @@ public final class MemoryStore implements ShardStore {
     }
 
     @Override
-    public ScanResult scan(long fromOrder, long endOrder, int limit) {
-        return new KeyScan(this, limit).read(fromOrder, endOrder);
+    public ScanResult scan(byte space, long fromOrder, long endOrder, int limit) {
+        return new KeyScan(this, space, limit).read(fromOrder, endOrder);
     }
 
     @Override

@@ -1,6 +1,8 @@
 package io.elastickv.embedded.internal.storage.memory;
 
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.command.ScanPosition;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -30,7 +32,7 @@ final class ScanIndex {
      */
     private static final int MAX_SLICE_KEYS = 128;
 
-    private static final int HASH_BYTES = 3;
+    private static final int POSITION_BYTES = 4;
 
     /**
      * Consecutive keys in hash order. Keys with equal hashes are never divided between two slices.
@@ -41,7 +43,10 @@ final class ScanIndex {
 
     private final KeyTree inKeyOrder;
 
-    /** Each element is a hash (3 bytes, big-endian) followed by a key. Empty while the slot is small. */
+    /**
+     * Each element consists of a key's space (1 byte), the key's hash (3 bytes, big-endian) and the key. The space
+     * comes first, so that a scan of one space never visits the keys of another space. Empty while the slot is small.
+     */
     private final KeyTree inHashOrder;
 
     ScanIndex(KeyTree inKeyOrder, KeyTree.Pages pages) {
@@ -52,10 +57,10 @@ final class ScanIndex {
     /** Records that a key has just been added to the slot's main, key-ordered tree. */
     void added(byte[] key) {
         if (!inHashOrder.isEmpty()) {
-            inHashOrder.add(element(ScanPosition.hash(key), key));
+            inHashOrder.add(element(key));
         } else if (inKeyOrder.size() > MAX_SORTED_KEYS || key.length > MAX_SORTED_KEY_BYTES) {
             for (byte[] present : inKeyOrder.slice(0, inKeyOrder.size())) {
-                inHashOrder.add(element(ScanPosition.hash(present), present));
+                inHashOrder.add(element(present));
             }
         }
     }
@@ -68,24 +73,27 @@ final class ScanIndex {
         if (inKeyOrder.isEmpty()) {
             inHashOrder.clear();
         } else if (!inHashOrder.isEmpty()) {
-            inHashOrder.remove(element(ScanPosition.hash(key), key));
+            inHashOrder.remove(element(key));
         }
     }
 
     /**
-     * Returns up to about {@code limit} keys whose hashes are at least {@code fromHash} and less than {@code endHash}.
+     * Returns up to about {@code limit} keys of a space whose hashes are at least {@code fromHash} and less than
+     * {@code endHash}.
      */
-    Slice slice(int fromHash, int endHash, int limit) {
-        return inHashOrder.isEmpty() ? sort(fromHash, endHash, limit) : readTree(fromHash, endHash, limit);
+    Slice slice(byte space, int fromHash, int endHash, int limit) {
+        return inHashOrder.isEmpty()
+                ? sort(space, fromHash, endHash, limit)
+                : readTree(space, fromHash, endHash, limit);
     }
 
-    private Slice sort(int fromHash, int endHash, int limit) {
+    private Slice sort(byte space, int fromHash, int endHash, int limit) {
         List<byte[]> all = inKeyOrder.slice(0, inKeyOrder.size());
         long[] hashAndIndex = new long[all.size()];
         int count = 0;
         for (int i = 0; i < all.size(); i++) {
             int hash = ScanPosition.hash(all.get(i));
-            if (hash >= fromHash && hash < endHash) {
+            if (hash >= fromHash && hash < endHash && HiddenKeys.spaceOf(all.get(i)) == space) {
                 hashAndIndex[count++] = (long) hash << Integer.SIZE | i;
             }
         }
@@ -101,19 +109,19 @@ final class ScanIndex {
         return new Slice(keys, END);
     }
 
-    private Slice readTree(int fromHash, int endHash, int limit) {
-        long from = rankOf(fromHash);
-        long end = rankOf(endHash);
+    private Slice readTree(byte space, int fromHash, int endHash, int limit) {
+        long from = rankOf(space, fromHash);
+        long end = rankOf(space, endHash);
         long to = Math.min(end, from + Math.min(limit, MAX_SLICE_KEYS));
         List<byte[]> elements = inHashOrder.slice(from, to);
         int nextHash = END;
         if (to < end) {
             int afterLast = hashOf(elements.get(elements.size() - 1)) + 1;
-            long groupEnd = rankOf(afterLast);
+            long groupEnd = rankOf(space, afterLast);
             elements.addAll(inHashOrder.slice(to, groupEnd));
             nextHash = groupEnd < end ? afterLast : END;
         }
-        elements.replaceAll(element -> Arrays.copyOfRange(element, HASH_BYTES, element.length));
+        elements.replaceAll(element -> Arrays.copyOfRange(element, POSITION_BYTES, element.length));
         return new Slice(elements, nextHash);
     }
 
@@ -121,20 +129,20 @@ final class ScanIndex {
         inHashOrder.clear();
     }
 
-    private long rankOf(int hash) {
-        return hash >= END ? inHashOrder.size() : inHashOrder.rank(element(hash, new byte[0]));
+    /** A hash of {@link #END} carries over into the byte of the space, and so stands for the end of the space. */
+    private long rankOf(byte space, int hash) {
+        return inHashOrder.rank(
+                ByteBuffer.allocate(POSITION_BYTES).putInt(space * END + hash).array());
     }
 
     private static int hashOf(byte[] element) {
-        return (element[0] & 0xff) << 16 | (element[1] & 0xff) << 8 | (element[2] & 0xff);
+        return ByteBuffer.wrap(element).getInt() % END;
     }
 
-    private static byte[] element(int hash, byte[] key) {
-        byte[] element = new byte[HASH_BYTES + key.length];
-        element[0] = (byte) (hash >>> 16);
-        element[1] = (byte) (hash >>> 8);
-        element[2] = (byte) hash;
-        System.arraycopy(key, 0, element, HASH_BYTES, key.length);
-        return element;
+    private static byte[] element(byte[] key) {
+        return ByteBuffer.allocate(POSITION_BYTES + key.length)
+                .putInt(HiddenKeys.spaceOf(key) * END + ScanPosition.hash(key))
+                .put(key)
+                .array();
     }
 }

@@ -118,6 +118,16 @@ final class Slot implements SlotReader, KeyTree.Pages {
     }
 
     @Override
+    public List<KeyInterval> intervalsOf(byte space) {
+        return SpaceIntervals.of(keys, space, hasLookalikes());
+    }
+
+    /** Returns whether an application's key has the prefix of system keys, which is allowed but very rare. */
+    private boolean hasLookalikes() {
+        return keys.count(ReservedKeys.SYSTEM_KEYS) != systemKeys;
+    }
+
+    @Override
     public boolean mayHaveExpired(long nowMillis) {
         return expiries != null && expiries.earliestMillis() <= nowMillis;
     }
@@ -146,8 +156,8 @@ final class Slot implements SlotReader, KeyTree.Pages {
      * See {@link ScanIndex#slice}. The result may include keys that a range delete has removed but that are not freed
      * yet.
      */
-    ScanIndex.Slice scan(int fromHash, int endHash, int limit) {
-        return scanIndex.slice(fromHash, endHash, limit);
+    ScanIndex.Slice scan(byte space, int fromHash, int endHash, int limit) {
+        return scanIndex.slice(space, fromHash, endHash, limit);
     }
 
     /** Returns the number of entries, including system entries. The apply thread may call this without the lock. */
@@ -228,6 +238,7 @@ final class Slot implements SlotReader, KeyTree.Pages {
      */
     KeyTree cut(KeyInterval interval) {
         changeCount++;
+        boolean lookalikes = hasLookalikes();
         KeyTree removed = keys.cut(interval);
         countKeys(-removed.size(), 0);
         // Subtract the deleted keys from the counters of maps and system keys. All keys of one map are adjacent, so one
@@ -236,7 +247,7 @@ final class Slot implements SlotReader, KeyTree.Pages {
             KeyInterval candidates = KeyInterval.withPrefix(reserved);
             long end = removed.rank(candidates.to());
             for (long rank = removed.rank(candidates.from()); rank < end; ) {
-                rank += subtractGroupAt(removed, rank);
+                rank += subtractGroupAt(removed, rank, lookalikes);
             }
         }
         if (deadKeys == null) {
@@ -252,14 +263,16 @@ final class Slot implements SlotReader, KeyTree.Pages {
      * handled.
      *
      * <p>{@code removed} holds the deleted keys in order, and {@code rank} is the index of the next key to handle. If
-     * that key belongs to a map, all deleted keys of that map are subtracted from the counters at once. Otherwise only
-     * that key is subtracted.
+     * that key belongs to a map or to a kind of system keys, all deleted keys of that map or kind are subtracted from
+     * the counters at once. If the slot has {@code lookalikes}, which are ordinary keys with the prefix of system keys,
+     * the system keys are subtracted one by one.
      */
-    private long subtractGroupAt(KeyTree removed, long rank) {
+    private long subtractGroupAt(KeyTree removed, long rank, boolean lookalikes) {
         byte[] key = removed.slice(rank, rank + 1).get(0);
         byte[] group = GroupCounts.prefixOf(key);
-        long count = group != null && ReservedKeys.isOfMap(key) ? removed.count(KeyInterval.withPrefix(group)) : 1;
-        countKeys(0, ReservedKeys.isSystem(key) ? -1 : 0);
+        boolean wholeGroup = group != null && (ReservedKeys.isOfMap(key) || !lookalikes);
+        long count = group != null && wholeGroup ? removed.count(KeyInterval.withPrefix(group)) : 1;
+        countKeys(0, ReservedKeys.isSystem(key) ? -count : 0);
         if (group != null) {
             subtractFromGroup(group, count);
         }

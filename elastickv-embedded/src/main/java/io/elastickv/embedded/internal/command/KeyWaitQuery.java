@@ -1,0 +1,67 @@
+package io.elastickv.embedded.internal.command;
+
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.Writable;
+import java.util.List;
+
+/**
+ * Adds keys to a wait set, or asks which keys of the wait set have changed (ADR 0058). A wait set is a list of keys
+ * that a replica keeps in memory for one caller, and is not replicated. The result is a {@link KeyWaitAnswer}. Requires
+ * cluster version 3.
+ *
+ * <p>A query with additions is answered at once. A query without additions is a poll, which the replica holds back
+ * until a key changes or about a second has passed.
+ *
+ * @param slot the first slot that the wait set covers
+ * @param setId the random number that identifies the wait set
+ * @param sequence in a query with additions, the number of the query, starting with 1 for the query that creates the
+ *     wait set. In a poll, the number of the last query with additions that was answered.
+ * @param added the keys to add
+ * @param received the tickets of the changed keys that the answer to the previous poll listed
+ */
+public record KeyWaitQuery(int slot, long setId, long sequence, List<Item> added, List<Long> received)
+        implements SlotQuery.OfService {
+
+    /**
+     * A key to wait for.
+     *
+     * @param ticket the number by which answers refer to this item
+     * @param version the version that the caller has seen, or 0 if the key was absent
+     */
+    public record Item(long ticket, byte[] key, long version) implements Writable {
+        public Item {
+            CommandLimits.checkKey(key);
+        }
+
+        @Override
+        public void writeTo(ByteWriter out) {
+            out.putVarint(ticket).putBytes(key).putZigzag(version);
+        }
+    }
+
+    public boolean isPoll() {
+        return added.isEmpty();
+    }
+
+    @Override
+    public int type() {
+        return 42;
+    }
+
+    @Override
+    public void writeBody(ByteWriter out) {
+        out.putVarint(slot).putLong(setId).putVarint(sequence);
+        out.putVarint(added.size()).putEach(added, out::put);
+        out.putVarint(received.size()).putEach(received, ticket -> out.putVarint(ticket));
+    }
+
+    static KeyWaitQuery read(ByteReader in) {
+        return new KeyWaitQuery(
+                Fields.slot(in),
+                in.getLong(),
+                in.getVarint(),
+                in.getList(in.getCount(4), () -> new Item(in.getVarint(), Fields.key(in), in.getZigzag())),
+                in.getList(in.getCount(1), () -> in.getVarint()));
+    }
+}

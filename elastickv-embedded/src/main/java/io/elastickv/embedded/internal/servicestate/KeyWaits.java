@@ -1,0 +1,147 @@
+package io.elastickv.embedded.internal.servicestate;
+
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.command.KeyWaitAnswer;
+import io.elastickv.embedded.internal.command.KeyWaitQuery;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.Timed;
+import io.elastickv.embedded.internal.storage.engine.ByteKey;
+import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The keys for whose change other nodes are waiting at this replica (ADR 0058). The keys are grouped in wait sets,
+ * normally one for each waiting node. The wait sets are not replicated and never affect a command. A caller whose wait
+ * set is lost sends its keys again. Only the apply thread may use this class.
+ */
+public final class KeyWaits {
+    /** A wait set is dropped after this time without a query. A waiting caller polls about once per second. */
+    private static final long IDLE_MILLIS = 10_000;
+
+    private static final int MAX_TICKETS_PER_ANSWER = 10_000;
+
+    private static final class WaitSet {
+        final Long id;
+
+        /** The tickets of the changed keys, until the caller confirms that it has received them. */
+        final Set<Long> changed = new LinkedHashSet<>();
+
+        long sequence;
+        long usedMillis;
+        boolean dropped;
+
+        WaitSet(long id) {
+            this.id = id;
+        }
+    }
+
+    private record Registration(WaitSet set, long ticket) {}
+
+    private final ShardStore store;
+    private final SystemEntries entries;
+    private final Waiters polls;
+    private final Map<Long, WaitSet> sets = new LinkedHashMap<>();
+    private final Map<ByteKey, List<Registration>> byKey = new LinkedHashMap<>();
+    private long nextCleanupMillis;
+
+    KeyWaits(ShardStore store, SystemEntries entries, Waiters polls) {
+        this.store = store;
+        this.entries = entries;
+        this.polls = polls;
+    }
+
+    /** Returns the subject under which a poll waits in {@link Waiters}. */
+    public static Object subjectOf(KeyWaitQuery poll) {
+        return poll.setId();
+    }
+
+    /** Answers a query whose slot the shard owns. */
+    public KeyWaitAnswer answer(KeyWaitQuery query, long nowMillis) {
+        dropIdleSets(nowMillis);
+        WaitSet set = !query.isPoll() && query.sequence() == 1
+                ? sets.computeIfAbsent(query.setId(), WaitSet::new)
+                : sets.get(query.setId());
+        if (set == null || set.sequence < query.sequence() - (query.isPoll() ? 0 : 1)) {
+            return new KeyWaitAnswer(false, entries.lastSlot, List.of());
+        }
+        set.usedMillis = nowMillis;
+        if (query.isPoll()) {
+            query.received().forEach(set.changed::remove);
+            return new KeyWaitAnswer(
+                    true,
+                    entries.lastSlot,
+                    set.changed.stream().limit(MAX_TICKETS_PER_ANSWER).toList());
+        }
+        if (query.sequence() > set.sequence) {
+            set.sequence = query.sequence();
+            query.added().forEach(item -> add(set, item, nowMillis));
+        }
+        return new KeyWaitAnswer(true, entries.lastSlot, List.of());
+    }
+
+    private void add(WaitSet set, KeyWaitQuery.Item item, long nowMillis) {
+        int slot = KeySlot.of(item.key());
+        if (slot < entries.firstSlot || slot > entries.lastSlot) {
+            return;
+        }
+        EntryInfo entry = store.describe(slot, item.key());
+        long version = entry == null || Timed.isExpired(entry.expiresAtMillis(), nowMillis) ? 0 : entry.version();
+        Registration registration = new Registration(set, item.ticket());
+        if (version == item.version()) {
+            byKey.computeIfAbsent(new ByteKey(item.key()), key -> new ArrayList<>(1))
+                    .add(registration);
+        } else {
+            report(registration);
+        }
+    }
+
+    /** Reports that the current command has written or removed a key. */
+    void changed(byte[] key) {
+        if (byKey.isEmpty()) {
+            return;
+        }
+        List<Registration> waiting = byKey.remove(new ByteKey(key));
+        if (waiting != null) {
+            waiting.forEach(this::report);
+        }
+        dropIdleSets(entries.now());
+    }
+
+    /** Reports that the current command has removed a range of keys from one slot. */
+    void changed(int slot, KeyInterval keys) {
+        byKey.keySet().stream()
+                .filter(key -> keys.contains(key.bytes) && KeySlot.of(key.bytes) == slot)
+                .toList()
+                .forEach(key -> changed(key.bytes));
+    }
+
+    private void report(Registration registration) {
+        registration.set.changed.add(registration.ticket);
+        polls.wake(registration.set.id);
+    }
+
+    /** Drops all wait sets, so that the callers send their keys again and every key's version is checked again. */
+    void forgetAll() {
+        sets.keySet().forEach(polls::wake);
+        sets.clear();
+        byKey.clear();
+    }
+
+    private void dropIdleSets(long nowMillis) {
+        if (nowMillis < nextCleanupMillis) {
+            return;
+        }
+        nextCleanupMillis = nowMillis + IDLE_MILLIS / 10;
+        sets.values().forEach(set -> set.dropped = nowMillis - set.usedMillis > IDLE_MILLIS);
+        if (sets.values().removeIf(set -> set.dropped)) {
+            byKey.values().forEach(waiting -> waiting.removeIf(registration -> registration.set.dropped));
+            byKey.values().removeIf(List::isEmpty);
+        }
+    }
+}
