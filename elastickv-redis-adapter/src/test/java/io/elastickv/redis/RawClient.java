@@ -15,39 +15,39 @@ import java.time.Duration;
 /**
  * A client that sends raw bytes and returns raw replies, so that no client library can hide a difference from Redis.
  */
-final class RawClient implements AutoCloseable {
+public final class RawClient implements AutoCloseable {
 
     private final Socket socket;
     private final InputStream in;
 
-    RawClient(InetSocketAddress address) throws IOException {
+    public RawClient(InetSocketAddress address) throws IOException {
         this(new Socket(address.getAddress(), address.getPort()));
     }
 
-    RawClient(Socket socket) throws IOException {
+    public RawClient(Socket socket) throws IOException {
         this.socket = socket;
         socket.setSoTimeout(20_000);
         socket.setTcpNoDelay(true);
         in = new BufferedInputStream(socket.getInputStream(), 1 << 16);
     }
 
-    RawClient(int port) throws IOException {
+    public RawClient(int port) throws IOException {
         this(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
     }
 
     /** Sends a line as an inline command and returns the reply's bytes as Latin-1. */
-    String inline(String line) throws IOException {
+    public String inline(String line) throws IOException {
         send(line + "\r\n");
         return reply();
     }
 
     /** Sends an array of strings and returns the reply's bytes as Latin-1. */
-    String command(String... arguments) throws IOException {
+    public String command(String... arguments) throws IOException {
         send(array(arguments));
         return reply();
     }
 
-    static String array(String... arguments) {
+    public static String array(String... arguments) {
         StringBuilder text = new StringBuilder("*" + arguments.length + "\r\n");
         for (String argument : arguments) {
             text.append('$')
@@ -59,17 +59,17 @@ final class RawClient implements AutoCloseable {
         return text.toString();
     }
 
-    void send(String latin1) throws IOException {
+    public void send(String latin1) throws IOException {
         socket.getOutputStream().write(latin1.getBytes(ISO_8859_1));
     }
 
     /** Shuts down the client's output. Replies can still be read. */
-    void end() throws IOException {
+    public void end() throws IOException {
         socket.shutdownOutput();
     }
 
     /** Returns whether no data arrives within the given time. If data arrives, its first byte is consumed. */
-    boolean isSilentFor(Duration time) throws IOException {
+    public boolean isSilentFor(Duration time) throws IOException {
         int before = socket.getSoTimeout();
         socket.setSoTimeout((int) time.toMillis());
         try {
@@ -83,14 +83,14 @@ final class RawClient implements AutoCloseable {
     }
 
     /** Returns the bytes of one reply, or an empty string at the end of the stream. */
-    String reply() throws IOException {
+    public String reply() throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         read(out);
         return out.toString(ISO_8859_1);
     }
 
     /** Returns all remaining bytes until the server closes the connection. */
-    String rest() throws IOException {
+    public String rest() throws IOException {
         return new String(in.readAllBytes(), ISO_8859_1);
     }
 

@@ -1,51 +1,53 @@
 package io.elastickv.redis.internal.command;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
-import io.elastickv.api.UnsafeBytes;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A Redis request in flight. A call holds the arguments that the client sent and accepts the reply. Handlers run on the
  * connection's event loop and must not block. A handler completes the call exactly once, from any thread, with
  * {@code reply} or {@code fail}.
  */
-public abstract class Call {
+public abstract class Call extends Arguments {
 
-    private static final byte[][] NOTHING = new byte[0][];
-
-    private byte[][] arguments;
-
-    /**
-     * Creates a call whose first argument is the command name. The call takes ownership of the arrays, so the caller
-     * must not modify them afterwards.
-     */
+    /** Creates a call whose first argument is the command name. The call takes ownership of the arrays. */
     protected Call(byte[][] arguments) {
-        this.arguments = arguments;
-    }
-
-    /**
-     * Drops the references to the arguments of a completed call, to free their memory. The call itself may stay in
-     * memory for a long time while its reply waits to be written.
-     */
-    protected final void forget() {
-        arguments = NOTHING;
+        super(arguments);
     }
 
     /** Returns the client that sent the request. */
     public abstract ClientState client();
 
+    /** Returns whether the client had selected RESP3 when the request arrived. */
+    public abstract boolean resp3();
+
+    /** Returns the object that runs data commands at the leader. */
+    public abstract CommandRunner runner();
+
+    /** Returns the store, configured with the adapter's operation timeout. */
+    public final AsyncKeyValueStore store() {
+        return runner().store();
+    }
+
+    /** Runs the {@link DataCommand} of this call at the leader, and completes the call with the command's reply. */
+    public final void runAtLeader() {
+        reply(attempt(arguments(), null));
+    }
+
     /**
-     * Returns the store that the command operates on, configured with the adapter's operation timeout. Inside a
-     * transaction, the result is not the plain store but the transaction's view of the store. Handlers must therefore
-     * always call this method instead of keeping a reference to the store.
+     * Runs a {@link DataCommand} at the leader on behalf of this call, without completing the call. The future fails
+     * with the store's exception if the store fails. May be called from any thread until the call has a reply.
+     *
+     * @param command the command name and the arguments, which may differ from those of this call
+     * @param wokenBy the value for {@link Invocation#wokenBy()}
      */
-    public abstract AsyncKeyValueStore store();
+    public final CompletableFuture<Reply> attempt(byte[][] command, @Nullable Bytes wokenBy) {
+        return runner().run(this, command, wokenBy);
+    }
 
     /** Completes the call with the given reply. */
     public abstract void reply(Reply reply);
@@ -76,87 +78,5 @@ public abstract class Call {
     /** Completes the call with the result of {@code future}. */
     public final void reply(CompletableFuture<Reply> future) {
         reply(future, Function.identity());
-    }
-
-    /** Returns the number of arguments, including the command name. */
-    public final int size() {
-        return arguments.length;
-    }
-
-    /** Returns all arguments, starting with the command name. The caller must not modify the arrays. */
-    public final byte[][] arguments() {
-        return arguments;
-    }
-
-    /** Returns the bytes of an argument. The caller must not modify the array. */
-    public final byte[] raw(int index) {
-        return arguments[index];
-    }
-
-    /** Returns an argument as a key or value, without copying. */
-    public final Bytes bytes(int index) {
-        return UnsafeBytes.wrap(arguments[index]);
-    }
-
-    /** Returns an argument decoded as UTF-8. */
-    public final String text(int index) {
-        return new String(arguments[index], UTF_8);
-    }
-
-    /** Returns an argument decoded with one character per byte, which is the form in which user names are stored. */
-    final String latin1(int index) {
-        return new String(arguments[index], ISO_8859_1);
-    }
-
-    /** Returns whether an argument equals {@code word}, ignoring case. {@code word} must be lower-case ASCII. */
-    public final boolean is(int index, String word) {
-        return Ascii.equal(arguments[index], word);
-    }
-
-    /**
-     * Parses an argument as a 64-bit integer.
-     *
-     * @throws CommandException if the argument is not a 64-bit integer
-     */
-    public final long integer(int index) {
-        return integer(index, "ERR value is not an integer or out of range");
-    }
-
-    /**
-     * Parses an argument as a 32-bit integer.
-     *
-     * @throws CommandException if the argument is not a 32-bit integer
-     */
-    public final int int32(int index) {
-        long value = integer(index);
-        if (value < Integer.MIN_VALUE || value > Integer.MAX_VALUE) {
-            throw new CommandException(
-                    "ERR value is out of range, value must between " + Integer.MIN_VALUE + " and " + Integer.MAX_VALUE);
-        }
-        return (int) value;
-    }
-
-    /**
-     * Parses an argument as a timeout in milliseconds.
-     *
-     * @throws CommandException if the argument is negative or not an integer
-     */
-    public final long timeoutMillis(int index) {
-        long value = integer(index, "ERR timeout is not an integer or out of range");
-        if (value < 0) {
-            throw new CommandException("ERR timeout is negative");
-        }
-        return value;
-    }
-
-    /**
-     * Parses an argument as a 64-bit integer. If the argument is invalid, the call fails with the reply {@code error}.
-     */
-    public final long integer(int index, String error) {
-        long[] value = new long[1];
-        if (!Ascii.parseLong(arguments[index], value)) {
-            throw new CommandException(error);
-        }
-        return value[0];
     }
 }

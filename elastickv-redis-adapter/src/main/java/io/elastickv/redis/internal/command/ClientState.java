@@ -44,6 +44,12 @@ public interface ClientState {
     /** Selects RESP3 if {@code value} is true, and otherwise RESP2. */
     void resp3(boolean value);
 
+    /** Returns the index of the selected database. */
+    int database();
+
+    /** Selects the database for the commands that arrive from now on. */
+    void database(int index);
+
     /** Returns the client's user with its current rules, or null if the client has not authenticated. */
     @Nullable
     User user();

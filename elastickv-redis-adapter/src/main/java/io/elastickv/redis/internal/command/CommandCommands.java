@@ -179,20 +179,21 @@ final class CommandCommands {
         if (spec == null) {
             throw new CommandException("ERR Invalid command specified");
         }
-        if (spec.keys().isEmpty()) {
+        if (spec.keys().stream().allMatch(KeySpec::notKeys)) {
             throw new CommandException("ERR The command has no key arguments");
         }
         if (!spec.accepts(arguments.length)) {
             throw new CommandException("ERR Invalid number of arguments specified for command");
         }
         List<Reply> replies = new ArrayList<>();
-        for (CommandSpec.Keys part : spec.keys()) {
-            for (int i = part.first();
-                    i <= part.lastIndex(arguments.length) && i < arguments.length;
-                    i += part.step()) {
+        for (KeySpec part : spec.keys()) {
+            for (int i : part.indexes(arguments)) {
                 Reply key = Reply.bulk(arguments[i]);
                 replies.add(withFlags ? Reply.array(key, CommandDescriptions.keyFlags(part, arguments)) : key);
             }
+        }
+        if (replies.isEmpty() && !spec.flags().contains("no_mandatory_keys")) {
+            throw new CommandException("ERR Invalid arguments specified for command");
         }
         call.reply(Reply.array(replies));
     }

@@ -19,6 +19,9 @@ final class CommandDescriptions {
             named.add("admin");
             named.add("dangerous");
         }
+        if (spec.flags().contains("blocking")) {
+            named.add("blocking");
+        }
         named.add(spec.flags().contains("fast") ? "fast" : "slow");
         Set<String> ordered = new LinkedHashSet<>();
         for (String category : Vocabulary.CATEGORIES) {
@@ -32,13 +35,19 @@ final class CommandDescriptions {
     static Reply info(CommandSpec spec) {
         List<Reply> subcommands = new ArrayList<>();
         spec.subcommands().forEach(sub -> subcommands.add(info(sub)));
-        List<CommandSpec.Keys> keys = spec.keys();
+        List<KeySpec> keys = spec.keys();
         int first = 0;
         int last = 0;
         int step = 0;
-        if (!keys.isEmpty()) {
-            CommandSpec.Keys end = keys.get(keys.size() - 1);
-            first = keys.get(0).first();
+        List<KeySpec> fixed = keys.stream().filter(part -> !part.movable()).toList();
+        Set<String> flags = new LinkedHashSet<>(spec.flags());
+        flags.remove("may_replicate"); // Redis does not report this flag.
+        if (fixed.size() < keys.size()) {
+            flags.add("movablekeys");
+        }
+        if (!fixed.isEmpty()) {
+            KeySpec end = fixed.get(fixed.size() - 1);
+            first = fixed.get(0).first();
             last = end.last() < 0 ? end.last() : end.first() + end.last();
             step = end.step();
         }
@@ -47,7 +56,7 @@ final class CommandDescriptions {
         return Reply.array(
                 Reply.bulk(spec.fullName()),
                 Reply.integer(spec.arity()),
-                words(spec.flags()),
+                words(flags),
                 Reply.integer(first),
                 Reply.integer(last),
                 Reply.integer(step),
@@ -69,7 +78,7 @@ final class CommandDescriptions {
         return new Reply.Group(items);
     }
 
-    private static Reply keySpec(CommandSpec.Keys part) {
+    private static Reply keySpec(KeySpec part) {
         List<Reply> items = new ArrayList<>();
         if (!part.notes().isEmpty()) {
             items.add(Reply.bulk("notes"));
@@ -78,14 +87,23 @@ final class CommandDescriptions {
         items.add(Reply.bulk("flags"));
         items.add(words(List.of(part.flags().split(" "))));
         items.add(Reply.bulk("begin_search"));
-        items.add(Reply.map("type", "index", "spec", Reply.map("index", part.first())));
+        items.add(
+                part.keyword().isEmpty()
+                        ? search("index", "index", part.first())
+                        : search("keyword", "keyword", part.keyword(), "startfrom", part.first()));
         items.add(Reply.bulk("find_keys"));
-        items.add(Reply.map(
-                "type", "range", "spec", Reply.map("lastkey", part.last(), "keystep", part.step(), "limit", 0)));
+        items.add(
+                part.counted()
+                        ? search("keynum", "keynumidx", 0, "firstkey", 1, "keystep", 1)
+                        : search("range", "lastkey", part.last(), "keystep", part.step(), "limit", part.limit()));
         return new Reply.Dictionary(items);
     }
 
-    static Reply keyFlags(CommandSpec.Keys part, byte[][] arguments) {
+    private static Reply search(String type, Object... namesAndValues) {
+        return Reply.map("type", type, "spec", Reply.map(namesAndValues));
+    }
+
+    static Reply keyFlags(KeySpec part, byte[][] arguments) {
         return words(List.of(part.flagsFor(arguments).split(" ")));
     }
 

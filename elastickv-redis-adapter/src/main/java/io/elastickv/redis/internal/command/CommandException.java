@@ -10,11 +10,13 @@ public final class CommandException extends RuntimeException {
         super(line, null, false, false);
     }
 
-    static CommandException syntax() {
+    /** Returns the error for an unknown or misplaced option. */
+    public static CommandException syntax() {
         return new CommandException("ERR syntax error");
     }
 
-    static CommandException arity(String fullName) {
+    /** Returns the error for a wrong number of arguments. */
+    public static CommandException arity(String fullName) {
         return new CommandException("ERR wrong number of arguments for '" + fullName + "' command");
     }
 }

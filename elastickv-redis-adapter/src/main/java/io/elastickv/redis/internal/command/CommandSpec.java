@@ -1,15 +1,13 @@
 package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.api.KeySlot;
-import io.elastickv.api.Limits;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -42,54 +40,30 @@ public final class CommandSpec {
         void handle(List<? extends Call> calls);
     }
 
-    /**
-     * Describes the positions of keys among a command's arguments.
-     *
-     * @param first the index of the first key
-     * @param last the index of the last key relative to the first; a negative value counts from the end of the
-     *     arguments
-     * @param step the distance between consecutive keys
-     * @param flags the Redis key flags, which describe how the command uses the keys
-     * @param notes a remark for {@code COMMAND INFO}, or an empty string
-     */
-    record Keys(int first, int last, int step, String flags, String notes) {
+    private static final Set<String> WRITE_INDIRECTLY = Set.of("exec", "eval", "evalsha");
 
-        /**
-         * Returns the Redis key flags, which say how the command uses its keys, for the given arguments. The arguments
-         * matter for {@code SET}, which reads its key only if the {@code GET} option is present.
-         */
-        String flagsFor(byte[][] arguments) {
-            if (!flags.contains("variable_flags")) {
-                return flags;
-            }
-            for (int i = 3; i < arguments.length; i++) {
-                if (Ascii.equal(arguments[i], "get")) {
-                    return "RW access update";
-                }
-            }
-            return "OW update";
-        }
-
-        int lastIndex(int argumentCount) {
-            return last < 0 ? argumentCount + last : first + last;
-        }
-    }
-
-    private static final int[] NO_KEYS = new int[0];
-
+    private final CommandTable table;
     private final String name;
     private final int arity;
     private final @Nullable CommandSpec parent;
     private final Map<String, CommandSpec> subcommands = new LinkedHashMap<>();
-    private final List<Keys> keys = new ArrayList<>();
+    private final List<KeySpec> keys = new ArrayList<>();
     private final List<String> tips = new ArrayList<>();
     private final CommandStatistics statistics = new CommandStatistics();
     private List<String> flags = List.of();
+    private boolean writes;
     private List<String> categories = List.of();
     private Order order = Order.IMMEDIATE;
     private @Nullable Predicate<Call> mergeable;
     private @Nullable GroupHandler groupHandler;
-    private boolean sameSlot;
+
+    /** The argument index of the key if the command always has exactly one key, and otherwise 0. */
+    private int singleKeyIndex;
+
+    private @Nullable Function<Arguments, List<Bytes>> moreKeys;
+    private @Nullable DataCommand dataCommand;
+    private @Nullable DataCommand inScripts;
+    private @Nullable Handler shortcut;
     private String group = "generic";
     private String since = "1.0.0";
     private String complexity = "O(1)";
@@ -99,7 +73,8 @@ public final class CommandSpec {
     private @Nullable Function<Call, Handler> arrival;
     private boolean inTransactions = true;
 
-    CommandSpec(String name, int arity, @Nullable CommandSpec parent) {
+    CommandSpec(CommandTable table, String name, int arity, @Nullable CommandSpec parent) {
+        this.table = table;
         this.name = name;
         this.arity = arity;
         this.parent = parent;
@@ -158,12 +133,28 @@ public final class CommandSpec {
      * effect atomically and in order.
      */
     public boolean mergeable(Call call) {
-        return mergeable != null && mergeable.test(call);
+        if (takesShortcut()) {
+            return mergeable != null && mergeable.test(call);
+        }
+        return dataCommand != null && handler == null && singleKeyIndex > 0 && order == Order.BY_KEY && !blocks();
     }
 
     /** Executes mergeable calls that have the same key. */
     public void handleAll(List<? extends Call> calls) {
-        Objects.requireNonNull(groupHandler).handle(calls);
+        if (groupHandler != null && takesShortcut() && calls.stream().allMatch(this::mergeable)) {
+            groupHandler.handle(calls);
+        } else {
+            calls.get(0).runner().runAll(calls);
+        }
+    }
+
+    private boolean takesShortcut() {
+        Messaging messaging = table.messaging();
+        return shortcut != null && !(writes && messaging != null && messaging.notifies());
+    }
+
+    private boolean blocks() {
+        return flags.contains("blocking");
     }
 
     /** Returns whether a client may use the command before authenticating. */
@@ -172,13 +163,13 @@ public final class CommandSpec {
     }
 
     /** Returns whether the command may modify keys. */
-    boolean writes() {
-        return flags.contains("write");
+    public boolean writes() {
+        return writes;
     }
 
-    /** Returns whether the command may modify keys, either directly or by executing a transaction. */
+    /** Returns whether the command may modify keys, either directly or through a transaction or a script. */
     public boolean mayWrite() {
-        return writes() || name.equals("exec");
+        return writes || flags.contains("may_replicate") || WRITE_INDIRECTLY.contains(fullName());
     }
 
     /**
@@ -189,10 +180,7 @@ public final class CommandSpec {
         return !fullName().equals("client|unpause");
     }
 
-    /**
-     * Returns whether the command is allowed in a transaction. An allowed command accesses only its own keys and does
-     * not change how replies are sent.
-     */
+    /** Returns whether the command is allowed in a transaction. */
     boolean inTransactions() {
         return inTransactions;
     }
@@ -206,176 +194,226 @@ public final class CommandSpec {
         if (arrival != null) {
             return arrival.apply(call);
         }
-        return Objects.requireNonNull(handler, name);
+        if (handler != null) {
+            return handler;
+        }
+        if (takesShortcut()) {
+            return Objects.requireNonNull(shortcut);
+        }
+        Objects.requireNonNull(dataCommand, name);
+        return blocks() ? table.blockingHandler() : Call::runAtLeader;
     }
 
     /**
-     * Returns the keys of a call.
+     * Returns the store keys that a call of this command is expected to use.
      *
-     * @throws CommandException if a key is empty or too long. Also thrown if the command needs all its keys in one
-     *     slot, but the keys belong to different slots.
+     * @throws CommandException if a key is empty, too long or reserved
      */
-    public Bytes[] keysOf(Call call) {
-        int single = singleKeyIndex();
-        int[] indexes = single > 0 ? new int[] {single} : keyIndexes(call.size());
-        Bytes[] result = new Bytes[indexes.length];
-        for (int i = 0; i < indexes.length; i++) {
-            result[i] = call.bytes(indexes[i]);
-            int length = result[i].length();
-            if (length == 0 || length > Limits.MAX_KEY_BYTES) {
-                throw new CommandException(
-                        "ERR invalid key: length = " + length + " bytes: must be 1 to " + Limits.MAX_KEY_BYTES);
+    public Bytes[] keysOf(Arguments call) {
+        if (singleKeyIndex > 0) {
+            return new Bytes[] {call.key(singleKeyIndex)};
+        }
+        List<Bytes> result = new ArrayList<>();
+        for (KeySpec part : keys) {
+            if (!part.notKeys()) {
+                for (int index : part.indexes(call.arguments())) {
+                    result.add(call.key(index));
+                }
             }
         }
-        if (sameSlot) {
-            checkSameSlot(result);
+        if (moreKeys != null) {
+            result.addAll(moreKeys.apply(call));
         }
-        return result;
+        return result.toArray(new Bytes[0]);
     }
 
-    static void checkSameSlot(Bytes[] keys) {
-        for (int i = 1; i < keys.length; i++) {
-            if (KeySlot.of(keys[i]) != KeySlot.of(keys[0])) {
-                throw new CommandException(Failures.CROSS_SLOT);
-            }
-        }
+    /** Returns the code that runs the command at the leader, or null if the command runs only in the adapter. */
+    @Nullable
+    DataCommand dataCommand() {
+        return dataCommand;
     }
 
-    private int[] keyIndexes(int argumentCount) {
-        if (keys.isEmpty()) {
-            return NO_KEYS;
-        }
-        int[] indexes = new int[argumentCount];
-        int count = 0;
-        for (Keys part : keys) {
-            for (int i = part.first(); i <= part.lastIndex(argumentCount) && i < argumentCount; i += part.step()) {
-                indexes[count++] = i;
-            }
-        }
-        return Arrays.copyOf(indexes, count);
+    /** Returns the code that runs the command for a script, or null if scripts cannot use the command. */
+    @Nullable
+    DataCommand inScripts() {
+        return inScripts != null ? inScripts : dataCommand;
     }
 
-    /** Returns the argument index of the key if the command always has exactly one key, and otherwise 0. */
-    private int singleKeyIndex() {
-        return keys.size() == 1 && keys.get(0).last() == 0 ? keys.get(0).first() : 0;
-    }
-
-    List<Keys> keys() {
+    List<KeySpec> keys() {
         return keys;
     }
 
-    List<String> flags() {
+    public List<String> flags() {
         return flags;
     }
 
-    List<String> categories() {
+    public List<String> categories() {
         return categories;
     }
 
-    List<String> tips() {
+    public List<String> tips() {
         return tips;
     }
 
-    String group() {
+    public String group() {
         return group;
     }
 
-    String since() {
+    public String since() {
         return since;
     }
 
-    String complexity() {
+    public String complexity() {
         return complexity;
     }
 
-    String summary() {
+    public String summary() {
         return summary;
     }
 
-    String syntax() {
+    public String syntax() {
         return syntax;
     }
 
     // The remaining methods define the command while the command table is built.
 
-    CommandSpec sub(String subName, int subArity) {
-        CommandSpec sub = new CommandSpec(subName, subArity, this);
+    public CommandSpec sub(String subName, int subArity) {
+        CommandSpec sub = new CommandSpec(table, subName, subArity, this);
         sub.group = group;
         subcommands.put(subName, sub);
         return sub;
     }
 
-    CommandSpec flags(String words) {
+    public CommandSpec flags(String words) {
         flags = words.isEmpty() ? List.of() : List.of(words.split(" "));
+        writes = flags.contains("write");
         return this;
     }
 
-    CommandSpec categories(String words) {
+    public CommandSpec categories(String words) {
         categories = words.isEmpty() ? List.of() : List.of(words.split(" "));
         return this;
     }
 
-    CommandSpec tips(String words) {
+    public CommandSpec tips(String words) {
         tips.addAll(List.of(words.split(" ")));
         return this;
     }
 
-    CommandSpec key(int first, int last, int step, String keyFlags) {
+    /** Declares keys at fixed positions. {@link KeySpec} describes the parameters. */
+    public CommandSpec key(int first, int last, int step, String keyFlags) {
         return key(first, last, step, keyFlags, "");
     }
 
-    CommandSpec key(int first, int last, int step, String keyFlags, String notes) {
-        keys.add(new Keys(first, last, step, keyFlags, notes));
+    public CommandSpec key(int first, int last, int step, String keyFlags, String notes) {
+        return add(new KeySpec("", first, last, step, 0, false, keyFlags, notes));
+    }
+
+    /** Declares that the argument at {@code countIndex} is the number of the keys that follow it. */
+    public CommandSpec countedKeys(int countIndex, String keyFlags) {
+        return countedKeys(countIndex, keyFlags, "");
+    }
+
+    public CommandSpec countedKeys(int countIndex, String keyFlags, String notes) {
+        return add(new KeySpec("", countIndex, 0, 1, 0, true, keyFlags, notes));
+    }
+
+    /**
+     * Declares that keys follow an upper-case keyword, such as {@code STREAMS}.
+     *
+     * @param startFrom the index of the earliest valid position of the keyword
+     * @param limit 2 if the first half of the arguments after the keyword are keys, or 0 if all of them are
+     */
+    public CommandSpec keysAfter(String keyword, int startFrom, int limit, String keyFlags) {
+        return add(new KeySpec(keyword, startFrom, -1, 1, limit, false, keyFlags, ""));
+    }
+
+    private CommandSpec add(KeySpec part) {
+        keys.add(part);
+        boolean single = keys.size() == 1 && !part.movable() && !part.notKeys() && part.last() == 0;
+        singleKeyIndex = single && moreKeys == null ? part.first() : 0;
+        return orderedByKey();
+    }
+
+    /**
+     * Declares store keys that the command uses although no argument names them. The keys are fetched in advance, and
+     * order the command among the other commands of its connection.
+     */
+    public CommandSpec alsoUses(Function<Arguments, List<Bytes>> storeKeys) {
+        moreKeys = storeKeys;
+        singleKeyIndex = 0;
+        return orderedByKey();
+    }
+
+    private CommandSpec orderedByKey() {
         if (order == Order.IMMEDIATE) {
             order = Order.BY_KEY;
         }
         return this;
     }
 
-    CommandSpec sharingASlot() {
-        sameSlot = true;
+    /** Makes the command wait for all earlier commands of its connection, and all later commands wait for it. */
+    public CommandSpec alone() {
+        order = Order.ALONE;
         return this;
     }
 
-    CommandSpec alone() {
-        order = Order.ALONE;
-        return inTransactions(false);
-    }
-
-    CommandSpec inTransactions(boolean value) {
+    public CommandSpec inTransactions(boolean value) {
         inTransactions = value;
         return this;
     }
 
-    CommandSpec mergesAll(Predicate<Call> which, GroupHandler value) {
+    public CommandSpec mergesAll(Predicate<Call> which, GroupHandler value) {
         mergeable = which;
         groupHandler = value;
         return this;
     }
 
-    CommandSpec group(String value) {
+    public CommandSpec group(String value) {
         group = value;
         return this;
     }
 
-    CommandSpec since(String value) {
+    public CommandSpec since(String value) {
         since = value;
         return this;
     }
 
-    CommandSpec complexity(String value) {
+    public CommandSpec complexity(String value) {
         complexity = value;
         return this;
     }
 
-    CommandSpec doc(String value, String arguments) {
+    public CommandSpec doc(String value, String arguments) {
         summary = value;
         syntax = arguments;
         return this;
     }
 
-    CommandSpec does(Handler value) {
+    /** Sets the handler that runs in the adapter. In a transaction, the data command runs instead, if there is one. */
+    public CommandSpec does(Handler value) {
         handler = value;
+        return this;
+    }
+
+    /** Sets the code that runs at the leader, for a single command, in a transaction and in a script. */
+    public CommandSpec runs(DataCommand value) {
+        dataCommand = value;
+        return orderedByKey();
+    }
+
+    /**
+     * Sets a handler that gets the same result as the data command from one plain operation of the store. The handler
+     * calls {@link Call#runAtLeader()} for the cases that it does not cover.
+     */
+    public CommandSpec shortcut(Handler value) {
+        shortcut = value;
+        return this;
+    }
+
+    /** Sets the code with which scripts run a command that otherwise runs only in the adapter. */
+    public CommandSpec inScripts(DataCommand value) {
+        inScripts = value;
         return this;
     }
 
@@ -385,7 +423,7 @@ public final class CommandSpec {
      * commands have set up. The function returns the handler that does the work. The handler runs once the earlier
      * commands on the same keys have completed.
      */
-    CommandSpec onArrival(Function<Call, Handler> value) {
+    public CommandSpec onArrival(Function<Call, Handler> value) {
         arrival = value;
         order = Order.BY_KEY;
         return this;

@@ -16,10 +16,12 @@ public final class CommandTable {
 
     private final Map<String, CommandSpec> commands = new LinkedHashMap<>();
     private final Map<String, String> refused = new HashMap<>();
+    private Handler blockingHandler = Call::runAtLeader;
+    private @Nullable Messaging messaging;
 
     /** Adds a command and returns its specification, which the caller fills in. */
-    CommandSpec add(String name, int arity) {
-        CommandSpec spec = new CommandSpec(name, arity, null);
+    public CommandSpec add(String name, int arity) {
+        CommandSpec spec = new CommandSpec(this, name, arity, null);
         if (commands.put(name, spec) != null) {
             throw new IllegalStateException("command " + name + ": defined twice");
         }
@@ -30,10 +32,29 @@ public final class CommandTable {
      * Registers an error reply that explains why the named commands are unsupported. The names have the format of
      * {@link CommandSpec#fullName()}.
      */
-    void refuse(String error, String... names) {
+    public void refuse(String error, String... names) {
         for (String name : names) {
             refused.put(name, error);
         }
+    }
+
+    /** Sets the handler for the data commands that have the flag {@code blocking}. */
+    public void blockingHandler(Handler handler) {
+        blockingHandler = handler;
+    }
+
+    Handler blockingHandler() {
+        return blockingHandler;
+    }
+
+    /** Sets the object that delivers the messages and keyspace notifications of data commands. */
+    public void messaging(Messaging value) {
+        messaging = value;
+    }
+
+    @Nullable
+    Messaging messaging() {
+        return messaging;
     }
 
     /** Resets the statistics of all commands. */
@@ -80,10 +101,16 @@ public final class CommandTable {
         return spec;
     }
 
-    private String unknown(byte[][] arguments) {
+    /** Returns the error that explains why a command is unsupported, or null. The command must not be in the table. */
+    @Nullable
+    String refusal(byte[][] arguments) {
         String name = Ascii.lower(arguments[0]);
-        CommandSpec container = commands.get(name);
-        String reason = refused.get(container == null ? name : name + "|" + Ascii.lower(arguments[1]));
+        return refused.get(commands.containsKey(name) ? name + "|" + Ascii.lower(arguments[1]) : name);
+    }
+
+    private String unknown(byte[][] arguments) {
+        CommandSpec container = commands.get(Ascii.lower(arguments[0]));
+        String reason = refusal(arguments);
         if (reason != null) {
             return reason;
         }
@@ -104,7 +131,7 @@ public final class CommandTable {
     }
 
     /** Converts bytes to text like printf's {@code %.*s}, stopping after {@code limit} bytes or at the first NUL. */
-    static String quoted(byte[] bytes, int limit) {
+    public static String quoted(byte[] bytes, int limit) {
         int end = 0;
         while (end < bytes.length && end < limit && bytes[end] != 0) {
             end++;

@@ -8,16 +8,16 @@ public final class Commands {
     /** Returns a new command table whose handlers operate on {@code server}. */
     public static CommandTable table(Server server) {
         CommandTable table = new CommandTable();
-        TransactionLimiter limiter = new TransactionLimiter(server.timeout());
-        AtomicCommands atomic = new AtomicCommands(server.clock(), limiter);
         new ConnectionCommands(server).define(table);
         new ClientCommands(server).define(table);
-        new StringCommands(server).define(table);
-        new RangeCommands(atomic).define(table);
-        new NumberCommands(atomic).define(table);
-        new KeyCommands(atomic).define(table);
-        new ExpiryCommands(server, atomic).define(table);
-        new TransactionCommands(server, limiter).define(table);
+        new StringCommands(server.clock()).define(table);
+        new RangeCommands().define(table);
+        new NumberCommands().define(table);
+        LcsCommand.define(table);
+        new KeyCommands().define(table);
+        new ExpiryCommands(server.clock()).define(table);
+        new TransactionCommands(server).define(table);
+        UnsupportedCommands.define(table);
         ScriptCommands.define(table);
         new ScanCommands().define(table);
         new ObjectCommands().define(table);

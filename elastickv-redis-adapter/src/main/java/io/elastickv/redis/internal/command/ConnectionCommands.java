@@ -27,9 +27,11 @@ final class ConnectionCommands {
         connection(table, "ping", -1, "fast")
                 .tips("request_policy:all_shards response_policy:all_succeeded")
                 .doc("Returns PONG or the given message.", "[message]")
-                .does(ConnectionCommands::ping);
+                .inScripts(ConnectionCommands::ping)
+                .does(call -> call.reply(ping(call)));
         connection(table, "echo", 2, "loading stale fast")
                 .doc("Sends its argument back.", "message")
+                .inScripts(in -> Reply.bulk(in.raw(1)))
                 .does(call -> call.reply(Reply.bulk(call.raw(1))));
         connection(table, "hello", -1, ENTRY_FLAGS)
                 .inTransactions(false)
@@ -43,7 +45,11 @@ final class ConnectionCommands {
                 .doc("Authenticates the connection.", "[username] password")
                 .does(this::auth);
         connection(table, "select", 2, "loading stale fast")
-                .doc("Selects a database. Only database 0 exists.", "index")
+                .doc("Selects one of the databases 0 to 15.", "index")
+                .inScripts(in -> {
+                    in.select(Databases.index(in, 1));
+                    return Replies.OK;
+                })
                 .does(ConnectionCommands::select);
         connection(table, "quit", -1, ENTRY_FLAGS)
                 .doc("Closes the connection after this reply.", "")
@@ -84,17 +90,19 @@ final class ConnectionCommands {
         return connection(table, name, arity, flags).group("cluster").since("3.0.0");
     }
 
-    private static void ping(Call call) {
+    private static Reply ping(Arguments call) {
         if (call.size() > 2) {
             throw CommandException.arity("ping");
         }
-        call.reply(call.size() == 1 ? Replies.PONG : Reply.bulk(call.raw(1)));
+        return call.size() == 1 ? Replies.PONG : Reply.bulk(call.raw(1));
     }
 
     private static void select(Call call) {
-        if (call.int32(1) != 0) {
-            throw new CommandException("ERR SELECT is not allowed in cluster mode");
+        int index = Databases.index(call, 1);
+        if (index != 0) {
+            call.runner().require(Databases.FEATURE);
         }
+        call.client().database(index);
         call.reply(Replies.OK);
     }
 

@@ -4,24 +4,30 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.ExpiryCondition;
 import io.elastickv.api.KeyInfo;
+import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /** Implements the commands that set, read and remove the expiry of a key. */
 final class ExpiryCommands {
 
     private static final long NO_KEY = -2;
     private static final long NO_EXPIRY = -1;
+    private static final long NEVER = Long.MAX_VALUE;
 
-    private final Server server;
-    private final AtomicCommands atomic;
+    /** A time that is in the past on every node, however much the nodes' clocks differ. */
+    private static final Expiry PAST = Expiry.at(Instant.ofEpochMilli(1));
 
-    ExpiryCommands(Server server, AtomicCommands atomic) {
-        this.server = server;
-        this.atomic = atomic;
+    private final InstantSource clock;
+
+    ExpiryCommands(InstantSource clock) {
+        this.clock = clock;
     }
 
     void define(CommandTable table) {
@@ -65,7 +71,8 @@ final class ExpiryCommands {
                 .key(1, 0, 1, "RW update")
                 .since("2.2.0")
                 .doc("Removes a key's expiry.", "key")
-                .does(call -> call.reply(call.store().removeExpiry(call.bytes(1)), done -> Reply.integer(done)));
+                .runs(in -> Reply.integer(persist(in, in.key(1))))
+                .shortcut(call -> call.reply(call.store().removeExpiry(call.key(1)), done -> Reply.integer(done)));
     }
 
     private void expire(
@@ -82,7 +89,9 @@ final class ExpiryCommands {
                 .key(1, 0, 1, "RW update")
                 .since(since)
                 .doc(summary, "key " + argument + " [NX|XX|GT|LT]")
-                .does(call -> expire(call, name, seconds, absolute));
+                .runs(in -> expire(in, conditions(in), expiry(in.integer(2), name, seconds, absolute)))
+                .shortcut(call ->
+                        expireDirectly(call, conditions(call), expiry(call.integer(2), name, seconds, absolute)));
     }
 
     private CommandSpec read(
@@ -93,9 +102,57 @@ final class ExpiryCommands {
                 .key(1, 0, 1, "RO access")
                 .since(since)
                 .doc(summary, "key")
-                .does(call -> call.reply(
-                        call.store().metadata(call.bytes(1)),
-                        found -> Reply.integer(found.isPresent() ? time.applyAsLong(found.get()) : NO_KEY)));
+                .runs(in -> reply(describe(in, in.key(1)), time))
+                .shortcut(call -> call.reply(call.store().metadata(call.key(1)), found -> reply(found, time)));
+    }
+
+    private static Reply reply(Optional<KeyInfo> found, ToLongFunction<KeyInfo> time) {
+        return Reply.integer(found.isPresent() ? time.applyAsLong(found.get()) : NO_KEY);
+    }
+
+    /** Returns the expiry of a key in the form that a plain read returns. The version and the length are 0. */
+    private static Optional<KeyInfo> describe(Invocation in, Bytes key) {
+        if (!in.keyspace().exists(key)) {
+            return Optional.empty();
+        }
+        long time = time(in, key, in.keyspace().expiry(key));
+        if (time == NEVER) {
+            return Optional.of(new KeyInfo(0, 0, Optional.empty(), Optional.empty()));
+        }
+        Duration left = Duration.ofMillis(Math.max(1, time - in.execution().nowMillis(key)));
+        return Optional.of(new KeyInfo(0, 0, Optional.of(Instant.ofEpochMilli(time)), Optional.of(left)));
+    }
+
+    /** Converts an expiry of a key to a Unix time in milliseconds, or to {@link #NEVER}. */
+    private static long time(Invocation in, Bytes key, @Nullable Expiry expiry) {
+        if (expiry instanceof Expiry.After after) {
+            long now = in.execution().nowMillis(key);
+            return now + Math.min(after.duration().toMillis(), NEVER - 1 - now);
+        }
+        return expiry instanceof Expiry.At at ? Math.min(at.instant().toEpochMilli(), NEVER - 1) : NEVER;
+    }
+
+    /** Removes the expiry of a key, and returns whether the key had an expiry. */
+    static boolean persist(Invocation in, Bytes key) {
+        if (!in.keyspace().exists(key) || in.keyspace().expiry(key) instanceof Expiry.Never) {
+            return false;
+        }
+        in.keyspace().expire(key, Expiry.never());
+        in.event('g', "persist", key);
+        return true;
+    }
+
+    /** Sets the time at which an existing key expires. */
+    static void setExpiry(Invocation in, Bytes key, Expiry expiry) {
+        if (expiry.equals(PAST)) {
+            KeyCommands.delete(in, key);
+            return;
+        }
+        boolean passed = expiry instanceof Expiry.At at
+                && at.instant().toEpochMilli() <= in.execution().nowMillis(key);
+        in.keyspace().expire(key, expiry);
+        in.execution().expirySet(key, expiry);
+        in.event('g', passed ? "del" : "expire", key);
     }
 
     private static long timeToLive(KeyInfo info) {
@@ -111,7 +168,8 @@ final class ExpiryCommands {
         return millis < 0 ? millis : millis / 1000 + (millis % 1000 >= 500 ? 1 : 0);
     }
 
-    private void expire(Call call, String name, boolean inSeconds, boolean absolute) {
+    /** Parses the options of {@code EXPIRE}, and returns the conditions that must all hold. */
+    private static List<ExpiryCondition> conditions(Arguments call) {
         boolean nx = false;
         boolean xx = false;
         boolean gt = false;
@@ -136,16 +194,8 @@ final class ExpiryCommands {
         if (gt && lt) {
             throw new CommandException("ERR GT and LT options at the same time are not compatible");
         }
-        Bytes key = call.bytes(1);
-        Expiry expiry = expiry(call.integer(2), name, inSeconds, absolute);
         if (xx && lt) {
-            // The store has no single condition for this combination.
-            atomic.run(
-                    call,
-                    List.of(key),
-                    overlay -> Reply.integer(
-                            overlay.expire(key, expiry, ExpiryCondition.IF_ANY, ExpiryCondition.IF_EARLIER)));
-            return;
+            return List.of(ExpiryCondition.IF_ANY, ExpiryCondition.IF_EARLIER);
         }
         // XX means "only if the key has an expiry", and GT means "only if the new expiry is later". If both options are
         // given, checking GT is enough. GT always fails for a key without an expiry, because no time is later than
@@ -155,7 +205,37 @@ final class ExpiryCommands {
                 : gt
                         ? ExpiryCondition.IF_LATER
                         : lt ? ExpiryCondition.IF_EARLIER : xx ? ExpiryCondition.IF_ANY : ExpiryCondition.ALWAYS;
-        call.reply(call.store().expire(key, expiry, condition), done -> Reply.integer(done));
+        return List.of(condition);
+    }
+
+    private static Reply expire(Invocation in, List<ExpiryCondition> conditions, Expiry expiry) {
+        Bytes key = in.key(1);
+        if (!in.keyspace().exists(key)) {
+            return Replies.ZERO;
+        }
+        Expiry current = in.keyspace().expiry(key);
+        for (ExpiryCondition condition : conditions) {
+            boolean holds = switch (condition) {
+                case ALWAYS -> true;
+                case IF_NONE -> current instanceof Expiry.Never;
+                case IF_ANY -> !(current instanceof Expiry.Never);
+                case IF_LATER -> time(in, key, expiry) > time(in, key, current);
+                case IF_EARLIER -> time(in, key, expiry) < time(in, key, current);
+            };
+            if (!holds) {
+                return Replies.ZERO;
+            }
+        }
+        setExpiry(in, key, expiry);
+        return Replies.ONE;
+    }
+
+    private static void expireDirectly(Call call, List<ExpiryCondition> conditions, Expiry expiry) {
+        if (conditions.size() == 1) {
+            call.reply(call.store().expire(call.key(1), expiry, conditions.get(0)), done -> Reply.integer(done));
+        } else {
+            call.runAtLeader(); // A plain operation of the store has only one condition.
+        }
     }
 
     private Expiry expiry(long time, String name, boolean inSeconds, boolean absolute) {
@@ -163,13 +243,12 @@ final class ExpiryCommands {
             throw SetOptions.invalidTime(name);
         }
         long millis = inSeconds ? time * 1000 : time;
-        long now = absolute ? 0 : server.clock().millis();
+        long now = absolute ? 0 : clock.millis();
         if (millis > Long.MAX_VALUE - now) {
             throw SetOptions.invalidTime(name);
         }
         if (millis <= 0) {
-            // Use a time that is in the past on every node, however much the nodes' clocks differ.
-            return Expiry.at(Instant.ofEpochMilli(1));
+            return PAST;
         }
         return absolute ? Expiry.at(Instant.ofEpochMilli(millis)) : Expiry.after(Duration.ofMillis(millis));
     }

@@ -4,6 +4,7 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.collection.WrongTypeException;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
@@ -25,6 +26,9 @@ public final class Failures {
         Throwable cause = cause(failure);
         if (cause instanceof CommandException error) {
             return Reply.error(String.valueOf(error.getMessage()));
+        }
+        if (cause instanceof WrongTypeException) {
+            return Reply.error(WRONG_TYPE);
         }
         if (cause instanceof UnavailableException) {
             return Reply.error("CLUSTERDOWN The cluster is down: not applied: " + cause.getMessage());
@@ -51,19 +55,19 @@ public final class Failures {
             case INTEGER_OVERFLOW:
                 return Reply.error("ERR increment or decrement would overflow");
             case CROSS_SLOT:
-                return Reply.error(CROSS_SLOT);
+                return Reply.error("CROSSSLOT Keys in request don't hash to the same slot");
             case INVALID_ARGUMENT:
             case UNSUPPORTED:
             default:
-                return Reply.error("ERR " + invalid.getMessage());
+                return Reply.error("ERR " + CommandRunner.messageOf(invalid));
         }
     }
 
-    /** The error that Redis Cluster returns when the keys of a command belong to different slots. */
-    public static final String CROSS_SLOT = "CROSSSLOT Keys in request don't hash to the same slot";
+    /** The error for a command on a key that holds another type of value than the command expects. */
+    public static final String WRONG_TYPE = "WRONGTYPE Operation against a key holding the wrong kind of value";
 
     /** Returns the underlying exception, without the {@code CompletionException} wrappers that futures add. */
-    static Throwable cause(Throwable failure) {
+    public static Throwable cause(Throwable failure) {
         Throwable cause = failure;
         while (cause instanceof CompletionException && cause.getCause() != null) {
             cause = cause.getCause();

@@ -5,13 +5,13 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Attaches completion callbacks that do not throw to futures. */
-final class Futures {
+public final class Futures {
 
     private Futures() {}
 
     /** Calls {@code callback} with the future's value or failure when the future completes. */
     @SuppressWarnings("FutureReturnValueIgnored") // The callback handles the failure and does not throw.
-    static <T> void whenDone(CompletableFuture<T> future, BiConsumer<T, @Nullable Throwable> callback) {
+    public static <T> void whenDone(CompletableFuture<T> future, BiConsumer<T, @Nullable Throwable> callback) {
         future.whenComplete(callback);
     }
 }

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Builds the replies of the {@code HELP} subcommands. */
-final class Help {
+public final class Help {
 
     private Help() {}
 
@@ -13,7 +13,7 @@ final class Help {
      * Returns the reply to a command's {@code HELP} subcommand: a heading that names the command, then {@code lines},
      * and then two lines that describe {@code HELP} itself.
      */
-    static Reply reply(String command, List<String> lines) {
+    public static Reply reply(String command, List<String> lines) {
         List<Reply> replies = new ArrayList<>(lines.size() + 3);
         replies.add(Reply.simple(command + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"));
         lines.forEach(line -> replies.add(Reply.simple(line)));

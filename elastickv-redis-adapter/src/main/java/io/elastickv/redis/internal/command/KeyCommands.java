@@ -1,80 +1,78 @@
 package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.internal.collection.ValueType;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** Implements the generic key commands, such as {@code DEL}, {@code EXISTS} and {@code RENAME}. */
 final class KeyCommands {
 
     private static final int FAN_OUT = 64;
 
-    /**
-     * The default number of databases in Redis. As in Redis's cluster mode, only database 0 can be used. This constant
-     * only selects the error reply: the indexes 1 to 15 get a different error than an index that is out of range.
-     */
-    private static final int DATABASES = 16;
-
-    private final AtomicCommands atomic;
-
-    KeyCommands(AtomicCommands atomic) {
-        this.atomic = atomic;
-    }
-
     void define(CommandTable table) {
         several(table, "del", "write", "keyspace write", "RM delete")
                 .doc("Deletes keys and returns the number of deleted keys.", "key [key ...]")
-                .does(this::delete);
+                .runs(KeyCommands::delete)
+                .shortcut(this::deleteDirectly);
         several(table, "unlink", "write fast", "keyspace write", "RM delete")
                 .since("4.0.0")
                 .doc("Deletes keys; the same as DEL.", "key [key ...]")
-                .does(this::delete);
+                .runs(KeyCommands::delete)
+                .shortcut(this::deleteDirectly);
         several(table, "exists", "readonly fast", "keyspace read", "RO")
                 .doc("Returns how many of the keys exist.", "key [key ...]")
-                .does(this::countExisting);
+                .runs(KeyCommands::count)
+                .shortcut(this::countExisting);
         several(table, "touch", "readonly fast", "keyspace read", "RO")
                 .since("3.2.1")
                 .doc("Returns how many of the keys exist.", "key [key ...]")
-                .does(this::countExisting);
+                .runs(KeyCommands::count)
+                .shortcut(this::countExisting);
         table.add("type", 2)
                 .flags("readonly fast")
                 .categories("keyspace read")
                 .key(1, 0, 1, "RO")
-                .doc("Returns string if the key exists, and otherwise none.", "key")
-                .does(call -> call.reply(
-                        call.store().metadata(call.bytes(1)),
-                        found -> Reply.simple(found.isPresent() ? "string" : "none")));
+                .doc("Returns the type of a key's value.", "key")
+                .runs(in -> Reply.simple(typeName(in.keyspace().type(in.key(1)))));
         table.add("rename", 3)
                 .flags("write")
                 .categories("keyspace write")
                 .key(1, 0, 1, "RW access delete")
                 .key(2, 0, 1, "OW update")
-                .sharingASlot()
-                .doc("Renames a key within its slot.", "key newkey")
-                .does(call -> rename(call, true));
+                .doc("Renames a key.", "key newkey")
+                .runs(in -> rename(in, true));
         table.add("renamenx", 3)
                 .flags("write fast")
                 .categories("keyspace write")
                 .key(1, 0, 1, "RW access delete")
                 .key(2, 0, 1, "OW insert")
-                .sharingASlot()
-                .doc("Renames a key within its slot, unless the new key exists.", "key newkey")
-                .does(call -> rename(call, false));
+                .doc("Renames a key, unless the new key exists.", "key newkey")
+                .runs(in -> rename(in, false));
         table.add("copy", -3)
                 .flags("write denyoom")
                 .categories("keyspace write")
                 .key(1, 0, 1, "RO access")
                 .key(2, 0, 1, "OW update")
-                .sharingASlot()
                 .since("6.2.0")
                 .doc(
-                        "Copies a key's value and expiry to another key in the same slot.",
+                        "Copies a key's value and expiry to another key.",
                         "source destination [DB destination-db] [REPLACE]")
-                .does(this::copy);
+                .alsoUses(KeyCommands::copyTargets)
+                .runs(KeyCommands::copy);
+        table.add("move", 3)
+                .flags("write fast")
+                .categories("keyspace write")
+                .key(1, 0, 1, "RW access update")
+                .doc("Moves a key to another database, unless the key exists there.", "key db")
+                .alsoUses(arguments -> keyInDatabase(arguments, 1, 2))
+                .runs(KeyCommands::move);
     }
 
     private static CommandSpec several(
@@ -87,14 +85,47 @@ final class KeyCommands {
                 .complexity("O(N) where N is the number of keys.");
     }
 
-    private void delete(Call call) {
+    /** Returns the name under which Redis knows a type, or "none" for null. */
+    static String typeName(@Nullable ValueType type) {
+        if (type == null) {
+            return "none";
+        }
+        return type == ValueType.SORTED_SET ? "zset" : type.name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Deletes a key, and returns whether the key existed. */
+    static boolean delete(Invocation in, Bytes key) {
+        boolean existed = in.keyspace().delete(key);
+        if (existed) {
+            in.event('g', "del", key);
+        }
+        return existed;
+    }
+
+    private static Reply delete(Invocation in) {
+        long count = 0;
+        for (int i = 1; i < in.size(); i++) {
+            count += delete(in, in.key(i)) ? 1 : 0;
+        }
+        return Reply.integer(count);
+    }
+
+    private static Reply count(Invocation in) {
+        long count = 0;
+        for (int i = 1; i < in.size(); i++) {
+            count += in.keyspace().exists(in.key(i)) ? 1 : 0;
+        }
+        return Reply.integer(count);
+    }
+
+    private void deleteDirectly(Call call) {
         if (call.size() == 2) {
-            call.reply(call.store().delete(call.bytes(1)), existed -> Reply.integer(existed));
+            call.reply(call.store().delete(call.key(1)), existed -> Reply.integer(existed));
             return;
         }
         Set<Bytes> keys = new LinkedHashSet<>();
         for (int i = 1; i < call.size(); i++) {
-            keys.add(call.bytes(i));
+            keys.add(call.key(i));
         }
         call.reply(call.store().deleteAll(keys), Reply::integer);
     }
@@ -112,72 +143,83 @@ final class KeyCommands {
         CompletableFuture<Long> count = CompletableFuture.completedFuture(before);
         for (int i = from; i < to; i++) {
             count = count.thenCombine(
-                    call.store().metadata(call.bytes(i)), (sum, found) -> found.isPresent() ? sum + 1 : sum);
+                    call.store().metadata(call.key(i)), (sum, found) -> found.isPresent() ? sum + 1 : sum);
         }
         return count.thenCompose(sum -> countExisting(call, to, sum));
     }
 
-    private void rename(Call call, boolean overwrite) {
-        Bytes from = call.bytes(1);
-        Bytes to = call.bytes(2);
-        if (from.equals(to)) {
-            call.reply(call.store().metadata(from), found -> {
-                if (found.isEmpty()) {
-                    throw noSuchKey();
-                }
-                return overwrite ? Replies.OK : Replies.ZERO;
-            });
-            return;
+    private static Reply rename(Invocation in, boolean overwrite) {
+        Bytes from = in.key(1);
+        Bytes to = in.key(2);
+        if (!in.keyspace().exists(from)) {
+            throw new CommandException("ERR no such key");
         }
-        atomic.run(call, overwrite ? List.of(from) : List.of(from, to), overlay -> {
-            if (overlay.get(from).isEmpty()) {
-                throw noSuchKey();
-            }
-            if (!overwrite && overlay.exists(to)) {
-                return Replies.ZERO;
-            }
-            overlay.copy(from, to);
-            overlay.delete(from);
-            return overwrite ? Replies.OK : Replies.ONE;
-        });
+        if (!overwrite && in.keyspace().exists(to)) {
+            return Replies.ZERO;
+        }
+        if (!from.equals(to)) {
+            in.keyspace().rename(from, to);
+            in.event('g', "rename_from", from);
+            in.event('g', "rename_to", to);
+        }
+        return overwrite ? Replies.OK : Replies.ONE;
     }
 
-    private void copy(Call call) {
+    private static Reply copy(Invocation in) {
         boolean replace = false;
-        for (int i = 3; i < call.size(); i++) {
-            if (call.is(i, "replace")) {
+        int database = in.database();
+        for (int i = 3; i < in.size(); i++) {
+            if (in.is(i, "replace")) {
                 replace = true;
-            } else if (call.is(i, "db") && i + 1 < call.size()) {
-                checkDatabase(call.int32(++i));
+            } else if (in.is(i, "db") && i + 1 < in.size()) {
+                database = Databases.index(in, ++i);
             } else {
                 throw CommandException.syntax();
             }
         }
-        Bytes from = call.bytes(1);
-        Bytes to = call.bytes(2);
+        Bytes from = in.key(1);
+        Bytes to = in.storeKey(database, in.raw(2));
+        if (!mayTransfer(in, from, to, replace)) {
+            return Replies.ZERO;
+        }
+        in.keyspace().copy(from, to);
+        in.event('g', "copy_to", to);
+        return Replies.ONE;
+    }
+
+    private static Reply move(Invocation in) {
+        Bytes from = in.key(1);
+        Bytes to = in.storeKey(Databases.index(in, 2), in.raw(1));
+        if (!mayTransfer(in, from, to, false)) {
+            return Replies.ZERO;
+        }
+        in.keyspace().rename(from, to);
+        in.event('g', "move_from", from);
+        in.event('g', "move_to", to);
+        return Replies.ONE;
+    }
+
+    private static boolean mayTransfer(Invocation in, Bytes from, Bytes to, boolean replace) {
         if (from.equals(to)) {
             throw new CommandException("ERR source and destination objects are the same");
         }
-        boolean overwrite = replace;
-        atomic.run(call, overwrite ? List.of(from) : List.of(from, to), overlay -> {
-            if (overlay.get(from).isEmpty() || (!overwrite && overlay.exists(to))) {
-                return Replies.ZERO;
+        return in.keyspace().exists(from) && (replace || !in.keyspace().exists(to));
+    }
+
+    private static List<Bytes> copyTargets(Arguments arguments) {
+        for (int i = arguments.size() - 2; i >= 3; i--) {
+            if (arguments.is(i, "db")) {
+                return keyInDatabase(arguments, 2, i + 1);
             }
-            overlay.copy(from, to);
-            return Replies.ONE;
-        });
+        }
+        return List.of();
     }
 
-    private static void checkDatabase(long database) {
-        if (database < 0 || database >= DATABASES) {
-            throw new CommandException("ERR DB index is out of range");
-        }
-        if (database != 0) {
-            throw new CommandException("ERR Copying to another database is not allowed in cluster mode");
-        }
-    }
-
-    private static CommandException noSuchKey() {
-        return new CommandException("ERR no such key");
+    /** Returns the store key for a name and a database in the arguments, or nothing if the database is invalid. */
+    private static List<Bytes> keyInDatabase(Arguments arguments, int nameIndex, int databaseIndex) {
+        long[] index = new long[1];
+        return Ascii.parseLong(arguments.raw(databaseIndex), index) && index[0] >= 0 && index[0] < Databases.COUNT
+                ? List.of(Databases.storeKey((int) index[0], arguments.raw(nameIndex)))
+                : List.of();
     }
 }

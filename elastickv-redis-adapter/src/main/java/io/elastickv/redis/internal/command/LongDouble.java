@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
  * the same digits as in Redis. A number has a 64-bit significand and is rounded half to even. It is printed with 17
  * digits after the decimal point, without trailing zeros. Immutable.
  */
-final class LongDouble {
+public final class LongDouble {
 
-    static final LongDouble ZERO = new LongDouble(BigDecimal.ZERO, false);
+    public static final LongDouble ZERO = new LongDouble(BigDecimal.ZERO, false);
 
     private static final int SIGNIFICAND_BITS = 64;
     /** Every finite value is less than two to the power of this exponent. */
@@ -45,7 +45,7 @@ final class LongDouble {
      *
      * @throws CommandException if the text is not a number or is out of range
      */
-    static LongDouble parse(byte[] bytes) {
+    public static LongDouble parse(byte[] bytes) {
         String text = new String(bytes, ISO_8859_1);
         if (text.isEmpty() || bytes.length > MAX_TEXT_BYTES) {
             throw notAFloat();
@@ -111,7 +111,7 @@ final class LongDouble {
     }
 
     /** Computes the exact sum and then rounds it. */
-    LongDouble plus(LongDouble other) {
+    public LongDouble plus(LongDouble other) {
         if (infinite || other.infinite) {
             throw notFinite();
         }

@@ -1,12 +1,12 @@
 package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.api.KeySlot;
 import io.elastickv.api.Limits;
 import io.elastickv.redis.internal.acl.User;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The transaction state of a connection before {@code EXEC}: the watched keys and the commands queued since
@@ -25,13 +25,18 @@ public final class Multi {
      */
     static final long MAX_BYTES = 2L * Limits.MAX_BATCH_BYTES;
 
+    /** The maximum number of queued commands that run outside the store's transaction, such as {@code DBSIZE}. */
+    private static final int MAX_SEPARATE_COMMANDS = 100;
+
     private Watches watches = new Watches();
     private List<QueuedCommand> queue = new ArrayList<>();
     private long bytes;
-    /** The slot of the queued keys, or -1 if no queued command has a key yet. */
-    private int slot = -1;
+    private boolean hasData;
+    private int separateCommands;
 
-    private boolean crossSlot;
+    /** The name of a queued command on a whole database that no data command may follow, or null. */
+    private @Nullable String closedBy;
+
     private boolean aborted;
     private volatile int size = -1;
 
@@ -48,26 +53,46 @@ public final class Multi {
     /**
      * Queues a command.
      *
-     * @param keys the keys of the command
      * @param commandBytes the memory that the command occupies
      * @throws CommandException if the command cannot be part of this transaction
      */
-    public void add(CommandSpec spec, Call call, Bytes[] keys, long commandBytes) {
+    public void add(CommandSpec spec, Call call, long commandBytes) {
         if (!spec.inTransactions()) {
             throw new CommandException("ERR Command not allowed inside a transaction");
         }
-        CommandSpec.checkSameSlot(keys);
         if (aborted) {
             return;
         }
+        QueuedCommand command = new QueuedCommand(spec, call.arguments());
+        checkPosition(command);
         hold(commandBytes);
-        if (keys.length > 0) {
-            int other = KeySlot.of(keys[0]);
-            crossSlot |= slot >= 0 && slot != other;
-            slot = other;
-        }
-        queue.add(new QueuedCommand(spec, call.arguments(), keys));
+        queue.add(command);
         size = queue.size();
+    }
+
+    /**
+     * Checks that the queued commands can run in their order. A command on a whole database runs outside the store's
+     * transaction, so it cannot stand between two data commands. A flush cannot precede the data commands either if
+     * keys are watched, because the flush would take effect even if a watched key had changed.
+     */
+    private void checkPosition(QueuedCommand command) {
+        CommandSpec spec = command.spec();
+        if (command.isData()) {
+            if (closedBy != null) {
+                throw new CommandException("ERR Command not allowed inside a transaction after '" + closedBy
+                        + "': send '" + closedBy + "' outside the transaction or as its last command");
+            }
+            hasData = true;
+        } else if (command.isSeparate()) {
+            if (++separateCommands > MAX_SEPARATE_COMMANDS) {
+                throw new CommandException("ERR transaction too large: more than " + MAX_SEPARATE_COMMANDS
+                        + " commands on the whole database or the server");
+            }
+            if (spec.categories().contains("keyspace")
+                    && (hasData || (spec.writes() && !watches.keys().isEmpty()))) {
+                closedBy = spec.name();
+            }
+        }
     }
 
     private void hold(long more) {
@@ -132,19 +157,16 @@ public final class Multi {
      * Returns the queued transaction for the {@code EXEC} request {@code call}. The transaction state is reset even if
      * this method throws.
      */
-    Transaction exec(Call call, Server server, TransactionLimiter limiter) {
+    Exec exec(Call call, Statistics statistics) {
         if (size < 0) {
             throw new CommandException("ERR EXEC without MULTI");
         }
         try {
-            if (crossSlot) {
-                throw new CommandException(Failures.CROSS_SLOT);
-            }
             if (aborted) {
                 throw new CommandException("EXECABORT Transaction discarded because of previous errors.");
             }
             checkAgain(call);
-            return new Transaction(queue, watches, bytes, call, server, limiter);
+            return new Exec(queue, watches, bytes, call, statistics);
         } finally {
             discard();
         }
@@ -171,8 +193,9 @@ public final class Multi {
         watches = new Watches();
         queue = new ArrayList<>();
         bytes = 0;
-        slot = -1;
-        crossSlot = false;
+        hasData = false;
+        separateCommands = 0;
+        closedBy = null;
         aborted = false;
         size = -1;
     }

@@ -1,10 +1,13 @@
 package io.elastickv.redis.internal.command;
 
-import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.internal.collection.SetValue;
+import io.elastickv.api.internal.collection.SortedSetValue;
+import io.elastickv.api.internal.collection.ValueType;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.List;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /** Implements {@code OBJECT}. The replies describe how Redis would store the same value. */
 final class ObjectCommands {
@@ -21,15 +24,20 @@ final class ObjectCommands {
                 .complexity("Depends on subcommand.")
                 .doc("Reports how Redis would store a value.", "");
         sub(object, "encoding", "2.2.3", "Reports how Redis would encode the value.")
-                .does(call -> value(call, value -> Reply.bulk(encoding(value))));
+                .runs(in -> ifPresent(in, (key, type) -> Reply.bulk(encoding(in, key, type))));
         sub(object, "refcount", "2.2.3", "Returns the reference count that the value would have in Redis.")
-                .does(call -> value(call, value -> Reply.integer(isShared(value) ? SHARED_REFERENCES : 1)));
+                .runs(in -> ifPresent(
+                        in,
+                        (key, type) -> Reply.integer(
+                                type == ValueType.STRING && isShared(Strings.getOrEmpty(in, key))
+                                        ? SHARED_REFERENCES
+                                        : 1)));
         sub(object, "idletime", "2.2.3", "Always returns 0: accesses are not recorded.")
-                .does(call -> value(call, value -> Replies.ZERO));
+                .runs(in -> ifPresent(in, (key, type) -> Replies.ZERO));
         sub(object, "freq", "4.0.0", "Fails as in Redis without an LFU policy.")
-                .does(call -> value(
-                        call,
-                        value ->
+                .runs(in -> ifPresent(
+                        in,
+                        (key, type) ->
                                 Reply.error("ERR An LFU maxmemory policy is not selected, access frequency not tracked."
                                         + " Please note that when switching between policies at runtime"
                                         + " LRU and LFU data will"
@@ -66,12 +74,21 @@ final class ObjectCommands {
                 .doc(summary, "key");
     }
 
-    private void value(Call call, Function<byte[], Reply> toReply) {
-        call.reply(
-                call.store().get(call.bytes(2)),
-                found -> found.isPresent()
-                        ? toReply.apply(UnsafeBytes.array(found.get().value()))
-                        : Replies.NULL);
+    private static Reply ifPresent(Invocation in, BiFunction<Bytes, ValueType, Reply> toReply) {
+        Bytes key = in.key(2);
+        ValueType type = in.keyspace().type(key);
+        return type == null ? Replies.NULL : toReply.apply(key, type);
+    }
+
+    private static String encoding(Invocation in, Bytes key, ValueType type) {
+        return switch (type) {
+            case STRING -> encoding(Strings.getOrEmpty(in, key));
+            case LIST -> "quicklist";
+            case STREAM -> "stream";
+            case HASH -> in.keyspace().findOrCreate(key, type).table().isOrdered() ? "listpack" : "hashtable";
+            case SET -> SetValue.findOrCreate(in.keyspace(), key).encoding();
+            case SORTED_SET -> SortedSetValue.findOrCreate(in.keyspace(), key).encoding();
+        };
     }
 
     private static String encoding(byte[] value) {

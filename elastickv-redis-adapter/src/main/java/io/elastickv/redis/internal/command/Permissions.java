@@ -32,6 +32,30 @@ public final class Permissions {
         }
     }
 
+    /** Returns the end of the error message if a script of the user may not run the command, and otherwise null. */
+    static @Nullable String deniedInScript(User user, CommandSpec spec, byte[][] arguments) {
+        if (!mayRun(user, spec)) {
+            return "can't run this command or subcommand";
+        }
+        if (forbiddenKey(user, spec, arguments) != null) {
+            return "can't access at least one of the keys mentioned in the command arguments";
+        }
+        return null;
+    }
+
+    /**
+     * Returns the rules that restrict a user's scripts, or an empty string if the user is unrestricted. The rules
+     * travel with each script, because users are configured per node. They contain no passwords.
+     *
+     * @param user the user, or null if the client has logged out since it sent the script
+     */
+    static String rulesForScripts(@Nullable User user) {
+        if (user == null) {
+            return "-@all";
+        }
+        return user.unrestricted() ? "" : user.keyRules() + " " + user.channelRules() + " " + user.commandRules();
+    }
+
     /**
      * Returns whether the user may run the command. Commands that need no authentication are always allowed, because a
      * client could otherwise not switch to another user.
@@ -42,13 +66,15 @@ public final class Permissions {
 
     /** Returns the first key that the user may not access as the command requires, or null if all keys are allowed. */
     static byte @Nullable [] forbiddenKey(User user, CommandSpec spec, byte[][] arguments) {
-        for (CommandSpec.Keys part : spec.keys()) {
+        for (KeySpec part : spec.keys()) {
+            if (part.notKeys()) {
+                continue;
+            }
             String flags = part.flagsFor(arguments);
             Access needed = Access.of(
                     flags.contains("access"),
                     flags.contains("update") || flags.contains("insert") || flags.contains("delete"));
-            int last = Math.min(part.lastIndex(arguments.length), arguments.length - 1);
-            for (int i = part.first(); i <= last; i += part.step()) {
+            for (int i : part.indexes(arguments)) {
                 if (!user.mayAccess(arguments[i], needed)) {
                     return arguments[i];
                 }

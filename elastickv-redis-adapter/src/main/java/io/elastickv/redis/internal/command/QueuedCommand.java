@@ -1,59 +1,31 @@
 package io.elastickv.redis.internal.command;
 
-import io.elastickv.api.AsyncKeyValueStore;
-import io.elastickv.api.Bytes;
 import io.elastickv.redis.internal.resp.Reply;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.CompletableFuture;
 
-/**
- * A command that is queued between {@code MULTI} and {@code EXEC}. The command may run several times, for example when
- * the transaction starts again after a conflict, and may see different data each time.
- */
+/** A command that is queued between {@code MULTI} and {@code EXEC}. */
 @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
-record QueuedCommand(CommandSpec spec, byte[][] arguments, Bytes[] keys) {
+record QueuedCommand(CommandSpec spec, byte[][] arguments) {
 
-    /** Runs the command and returns its reply. The handler must reply synchronously. */
-    Reply run(ClientState client, AsyncKeyValueStore store) {
-        Run run = new Run(arguments, client, store);
-        try {
-            spec.handler(run).handle(run);
-        } catch (RuntimeException failure) {
-            run.fail(failure);
-        }
-        Reply reply = run.reply;
-        if (reply == null) {
-            throw new IllegalStateException(spec.fullName() + " did not reply synchronously in a transaction");
-        }
-        return reply;
+    /** Returns whether the command is part of the transaction that runs at the leader. */
+    boolean isData() {
+        return spec.dataCommand() != null;
     }
 
-    private static final class Run extends Call {
+    /** Returns whether the command waits for the store outside the transaction, as {@code DBSIZE} does. */
+    boolean isSeparate() {
+        return !isData() && spec.order() != CommandSpec.Order.IMMEDIATE;
+    }
 
-        private final ClientState client;
-        private final AsyncKeyValueStore store;
-        private @Nullable Reply reply;
-
-        Run(byte[][] arguments, ClientState client, AsyncKeyValueStore store) {
-            super(arguments);
-            this.client = client;
-            this.store = store;
+    /** Runs the command's handler in the adapter. The future completes with the reply, and never fails. */
+    CompletableFuture<Reply> run(Call exec, int database) {
+        CompletableFuture<Reply> result = new CompletableFuture<>();
+        Call call = new DerivedCall(exec, arguments, database, result::complete);
+        try {
+            spec.handler(call).handle(call);
+        } catch (RuntimeException failure) {
+            call.fail(failure);
         }
-
-        @Override
-        public ClientState client() {
-            return client;
-        }
-
-        @Override
-        public AsyncKeyValueStore store() {
-            return store;
-        }
-
-        @Override
-        public void reply(Reply value) {
-            if (reply == null) {
-                reply = value;
-            }
-        }
+        return result;
     }
 }

@@ -2,11 +2,10 @@ package io.elastickv.redis.internal.command;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
-import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.redis.internal.glob.Glob;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
@@ -25,6 +24,11 @@ final class ScanCommands {
     private static final int PAGE = 10_000;
 
     private static final int DEFAULT_COUNT = 10;
+
+    /** The maximum number of keys whose types one {@code SCAN} command asks for at the same time. */
+    private static final int FAN_OUT = 64;
+
+    private static final byte[] TYPE = "type".getBytes(ISO_8859_1);
 
     /**
      * Limits the pages of keys that one {@code SCAN} command reads from the store. A command with the option
@@ -59,21 +63,23 @@ final class ScanCommands {
                 .doc("Returns a random key.", "")
                 .alone()
                 .does(call -> call.reply(
-                        call.store().randomKey(),
-                        found -> found.isPresent() ? Reply.bulk(UnsafeBytes.array(found.get())) : Replies.NULL));
+                        call.database() == 0
+                                ? call.store().randomKey()
+                                : internals(call).randomKey(space(call)),
+                        found -> found.isPresent() ? Reply.bulk(Databases.nameOf(found.get())) : Replies.NULL));
         table.add("dbsize", 1)
                 .flags("readonly fast")
                 .categories("keyspace read")
                 .tips("request_policy:all_shards response_policy:agg_sum")
                 .group("server")
-                .doc("Counts the keys of the whole cluster.", "")
+                .doc("Counts the keys of the database in the whole cluster.", "")
                 .alone()
-                .does(call -> call.reply(call.store().size(), Reply::integer));
-        flush(table, "flushall", "Deletes all keys.");
-        flush(table, "flushdb", "Deletes all keys, because there is only one database.");
+                .does(call -> call.reply(size(call), Reply::integer));
+        flush(table, "flushall", "Deletes the keys of all databases.", true);
+        flush(table, "flushdb", "Deletes the keys of the selected database.", false);
     }
 
-    private void flush(CommandTable table, String name, String summary) {
+    private void flush(CommandTable table, String name, String summary, boolean all) {
         table.add(name, -1)
                 .flags("write")
                 .categories("keyspace write dangerous")
@@ -82,29 +88,76 @@ final class ScanCommands {
                 .complexity("O(N) where N is the total number of keys.")
                 .doc(summary, "[ASYNC|SYNC]")
                 .alone()
-                .does(this::flush);
+                .does(call -> flush(call, all));
     }
 
-    private void flush(Call call) {
+    private void flush(Call call, boolean all) {
         if (call.size() > 2 || (call.size() == 2 && !call.is(1, "async") && !call.is(1, "sync"))) {
             throw CommandException.syntax();
         }
-        call.reply(call.store().clear(), done -> Replies.OK);
+        call.reply(clear(call, all), done -> Replies.OK);
+    }
+
+    /** Clears databases one by one. The store's {@code clear()} would also remove the scripts and the settings. */
+    private static CompletableFuture<?> clear(Call call, boolean all) {
+        if (!call.runner().supportsCollections()) {
+            return call.store().clear();
+        }
+        NodeInternals internals = internals(call);
+        if (!all) {
+            return internals.clear(space(call));
+        }
+        return sizes(call, 1).thenCompose(sizes -> {
+            List<CompletableFuture<?>> cleared = new ArrayList<>();
+            for (int index = 0; index < sizes.size(); index++) {
+                if (sizes.get(index) > 0) {
+                    cleared.add(internals.clear(Databases.space(index)));
+                }
+            }
+            return CompletableFuture.allOf(cleared.toArray(CompletableFuture<?>[]::new));
+        });
+    }
+
+    private static NodeInternals internals(Call call) {
+        return call.runner().require(Databases.FEATURE);
+    }
+
+    private static byte space(Call call) {
+        return Databases.space(call.database());
+    }
+
+    private static CompletableFuture<Long> size(Call call) {
+        return call.database() == 0 ? call.store().size() : internals(call).size(space(call));
+    }
+
+    /** Counts the keys of the databases 1 to 15, and returns the counts after the given count for database 0. */
+    static CompletableFuture<List<Long>> sizes(Call call, long ofFirstDatabase) {
+        List<CompletableFuture<Long>> sizes = new ArrayList<>();
+        sizes.add(CompletableFuture.completedFuture(ofFirstDatabase));
+        for (int index = 1; index < Databases.COUNT && call.runner().supportsCollections(); index++) {
+            sizes.add(internals(call).size(Databases.space(index)));
+        }
+        return all(sizes);
+    }
+
+    private static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> futures) {
+        return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> futures.stream().map(CompletableFuture::join).toList());
     }
 
     private void keys(Call call) {
         Glob pattern = Glob.of(call.raw(1), false);
-        List<Reply> keys = new ArrayList<>();
+        List<Reply.Bulk> keys = new ArrayList<>();
         call.reply(
-                pages(call.store(), ScanCursor.START, pattern, keys, Long.MAX_VALUE, true, Integer.MAX_VALUE),
-                next -> Reply.array(keys));
+                pages(call, ScanCursor.START, pattern, keys, Long.MAX_VALUE, Integer.MAX_VALUE),
+                next -> Reply.array(List.copyOf(keys)));
     }
 
     private void scan(Call call) {
         Optional<ScanCursor> cursor = cursor(call.raw(1));
         Glob pattern = null;
         long count = DEFAULT_COUNT;
-        boolean strings = true;
+        String type = null;
         for (int i = 2; i < call.size(); i += 2) {
             boolean more = i + 1 < call.size();
             if (more && call.is(i, "count")) {
@@ -115,20 +168,45 @@ final class ScanCommands {
             } else if (more && call.is(i, "match")) {
                 pattern = Glob.of(call.raw(i + 1), false);
             } else if (more && call.is(i, "type")) {
-                strings = call.is(i + 1, "string");
+                type = Ascii.lower(call.raw(i + 1));
             } else {
                 throw CommandException.syntax();
             }
         }
-        List<Reply> keys = new ArrayList<>();
+        List<Reply.Bulk> keys = new ArrayList<>();
         if (cursor.isEmpty()) {
             call.reply(Reply.array(Reply.bulk("0"), Replies.EMPTY_ARRAY));
             return;
         }
-        call.reply(
-                pages(call.store(), cursor.get(), pattern, keys, count, strings, (int)
-                        Math.min(MIN_PAGES + count / PAGE, Integer.MAX_VALUE)),
-                next -> Reply.array(Reply.bulk(Long.toString(next.value())), Reply.array(keys)));
+        int maxPages = (int) Math.min(MIN_PAGES + count / PAGE, Integer.MAX_VALUE);
+        String wanted = type;
+        call.reply(pages(call, cursor.get(), pattern, keys, count, maxPages)
+                .thenCompose(next -> ofType(call, keys, wanted)
+                        .thenApply(found -> Reply.array(Reply.bulk(Long.toString(next.value())), Reply.array(found)))));
+    }
+
+    /** Returns the keys that have a type, or all keys if {@code type} is null. Each key's leader reports its type. */
+    private static CompletableFuture<List<Reply>> ofType(Call call, List<Reply.Bulk> keys, @Nullable String type) {
+        if (type == null || !call.runner().supportsCollections()) {
+            return CompletableFuture.completedFuture(
+                    type == null || type.equals("string") ? List.copyOf(keys) : List.of());
+        }
+        List<Reply> found = new ArrayList<>();
+        CompletableFuture<?> done = CompletableFuture.completedFuture(null);
+        for (int from = 0; from < keys.size(); from += FAN_OUT) {
+            List<Reply.Bulk> part = keys.subList(from, Math.min(keys.size(), from + FAN_OUT));
+            done = done.thenCompose(before -> all(part.stream()
+                            .map(key -> call.attempt(new byte[][] {TYPE, key.bytes()}, null))
+                            .toList()))
+                    .thenAccept(types -> {
+                        for (int i = 0; i < part.size(); i++) {
+                            if (!type.equals("none") && types.get(i).equals(Reply.simple(type))) {
+                                found.add(part.get(i));
+                            }
+                        }
+                    });
+        }
+        return done.thenApply(last -> found);
     }
 
     /**
@@ -137,30 +215,26 @@ final class ScanCommands {
      * return all keys of a small database, even if the keys are spread over many shards.
      */
     private CompletableFuture<ScanCursor> pages(
-            AsyncKeyValueStore store,
-            ScanCursor cursor,
-            @Nullable Glob pattern,
-            List<Reply> keys,
-            long count,
-            boolean wanted,
-            int maxPages) {
-        return store.scan(cursor, (int) Math.min(count, PAGE)).thenCompose(page -> {
-            if (wanted) {
-                collect(page, pattern, keys);
-            }
+            Call call, ScanCursor cursor, @Nullable Glob pattern, List<Reply.Bulk> keys, long count, int maxPages) {
+        int limit = (int) Math.min(count, PAGE);
+        CompletableFuture<ScanPage> read = call.database() == 0
+                ? call.store().scan(cursor, limit)
+                : internals(call).scan(space(call), cursor, limit);
+        return read.thenCompose(page -> {
+            collect(page, pattern, keys);
             boolean all = count == Long.MAX_VALUE;
             long left = all ? count : count - page.keys().size();
             return page.isLast() || left <= 0 || (!all && maxPages <= 1)
                     ? CompletableFuture.completedFuture(page.next())
-                    : pages(store, page.next(), pattern, keys, left, wanted, maxPages - 1);
+                    : pages(call, page.next(), pattern, keys, left, maxPages - 1);
         });
     }
 
-    private static void collect(ScanPage page, @Nullable Glob pattern, List<Reply> keys) {
+    private static void collect(ScanPage page, @Nullable Glob pattern, List<Reply.Bulk> keys) {
         for (Bytes key : page.keys()) {
-            byte[] bytes = UnsafeBytes.array(key);
+            byte[] bytes = Databases.nameOf(key);
             if (pattern == null || pattern.matchesAll() || pattern.matches(bytes)) {
-                keys.add(Reply.bulk(bytes));
+                keys.add(new Reply.Bulk(bytes));
             }
         }
     }

@@ -30,6 +30,9 @@ public interface Server {
     /** Returns the node that the adapter serves. */
     ElastickvNode node();
 
+    /** Returns the object that runs data commands. The object exists only after the command table has been built. */
+    CommandRunner runner();
+
     /** Returns the command timeout, which limits each store operation and each transaction. */
     Duration timeout();
 

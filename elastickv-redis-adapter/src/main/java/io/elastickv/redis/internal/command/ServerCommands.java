@@ -40,7 +40,9 @@ final class ServerCommands {
                 .since("2.6.0")
                 .tips("nondeterministic_output")
                 .doc("Returns the time of this node's clock.", "")
-                .does(this::time);
+                .inScripts(in -> time(1000 * in.nowMillis()))
+                .does(call -> call.reply(time(
+                        ChronoUnit.MICROS.between(Instant.EPOCH, server.clock().instant()))));
         table.add("wait", 3)
                 .flags("noscript")
                 .categories("connection")
@@ -51,7 +53,6 @@ final class ServerCommands {
                         "Returns the number of replicas that are guaranteed to have the connection's writes.",
                         "numreplicas timeout")
                 .alone()
-                .inTransactions(true)
                 .does(this::await);
     }
 
@@ -61,22 +62,25 @@ final class ServerCommands {
             sections.add(Ascii.lower(call.raw(i)));
         }
         if (!ServerInfo.wantsKeyspace(sections)) {
-            call.reply(Reply.verbatim(info.text(sections, -1)));
+            call.reply(Reply.verbatim(info.text(sections, List.of())));
             return;
         }
         Duration timeout = server.timeout().compareTo(COUNT_TIMEOUT) < 0 ? server.timeout() : COUNT_TIMEOUT;
         // Counting the keys fails if a shard has no quorum. The other INFO sections are especially useful during such
         // an outage, so reply without the key count.
         call.reply(
-                call.store().withTimeout(timeout).size().exceptionally(failure -> -1L),
-                keys -> Reply.verbatim(info.text(sections, keys)));
+                call.store()
+                        .withTimeout(timeout)
+                        .size()
+                        .thenCompose(keys -> ScanCommands.sizes(call, keys))
+                        .exceptionally(failure -> List.of()),
+                sizes -> Reply.verbatim(info.text(sections, sizes)));
     }
 
-    private void time(Call call) {
-        long micros = ChronoUnit.MICROS.between(Instant.EPOCH, server.clock().instant());
-        call.reply(Reply.array(
+    private static Reply time(long micros) {
+        return Reply.array(
                 Reply.bulk(Long.toString(micros / 1_000_000).getBytes(ISO_8859_1)),
-                Reply.bulk(Long.toString(micros % 1_000_000).getBytes(ISO_8859_1))));
+                Reply.bulk(Long.toString(micros % 1_000_000).getBytes(ISO_8859_1)));
     }
 
     /**

@@ -56,10 +56,10 @@ final class ServerInfo {
     }
 
     /**
-     * Returns the requested sections, or the default sections if the list is empty. {@code keys} is the number of keys,
-     * or a negative value if the number is unknown.
+     * Returns the requested sections, or the default sections if the list is empty. {@code keys} has the number of keys
+     * in each database, and is empty if the numbers are unknown.
      */
-    String text(List<String> sections, long keys) {
+    String text(List<String> sections, List<Long> keys) {
         StringBuilder text = new StringBuilder();
         for (String section : SECTIONS) {
             if (wants(sections, section)) {
@@ -72,7 +72,7 @@ final class ServerInfo {
         return text.toString();
     }
 
-    private void section(StringBuilder text, String section, long keys) {
+    private void section(StringBuilder text, String section, List<Long> keys) {
         switch (section) {
             case "server" -> serverSection(text);
             case "clients" ->
@@ -120,8 +120,10 @@ final class ServerInfo {
             }
             case "keyspace" -> {
                 lines(text, "Keyspace");
-                if (keys > 0) {
-                    text.append("db0:keys=").append(keys).append(",expires=0,avg_ttl=0\r\n");
+                for (int index = 0; index < keys.size(); index++) {
+                    if (keys.get(index) > 0) {
+                        text.append("db" + index + ":keys=" + keys.get(index) + ",expires=0,avg_ttl=0\r\n");
+                    }
                 }
             }
             default -> lines(text, section.substring(0, 1).toUpperCase(Locale.ROOT) + section.substring(1));

@@ -31,7 +31,7 @@ final class SetOptions {
     private SetOptions() {}
 
     /** Parses the options of {@code SET}, which start at the fourth argument. */
-    static SetOptions ofSet(Call call) {
+    static SetOptions ofSet(Arguments call) {
         SetOptions options = new SetOptions();
         for (int i = 3; i < call.size(); i++) {
             if (call.is(i, "nx") && !options.ifPresent) {
@@ -50,7 +50,7 @@ final class SetOptions {
     }
 
     /** Parses the options of {@code GETEX}, which start at the third argument. */
-    static SetOptions ofGetEx(Call call) {
+    static SetOptions ofGetEx(Arguments call) {
         SetOptions options = new SetOptions();
         for (int i = 2; i < call.size(); i++) {
             if (call.is(i, "persist") && options.timeIndex == 0) {
@@ -62,7 +62,7 @@ final class SetOptions {
         return options;
     }
 
-    private void time(Call call, int index) {
+    private void time(Arguments call, int index) {
         for (Unit candidate : Unit.values()) {
             if (call.is(index, candidate.name().toLowerCase(java.util.Locale.ROOT))) {
                 // As in Redis, the same expiry option (such as EX) may be given twice, and the last value wins.
@@ -87,7 +87,7 @@ final class SetOptions {
      *
      * @throws CommandException if the time is not an integer or is out of range
      */
-    Expiry expiry(Call call, String command, InstantSource clock) {
+    Expiry expiry(Arguments call, String command, InstantSource clock) {
         if (keepTtl) {
             return Expiry.keep();
         }
@@ -131,10 +131,6 @@ final class SetOptions {
         } else if (ifPresent) {
             options = options.when(Condition.present());
         }
-        if (expiry instanceof Expiry.Never) {
-            return get ? options.returnPrevious() : options;
-        }
-        options = options.expiry(expiry);
-        return get ? options.returnPrevious() : options;
+        return expiry instanceof Expiry.Never ? options : options.expiry(expiry);
     }
 }

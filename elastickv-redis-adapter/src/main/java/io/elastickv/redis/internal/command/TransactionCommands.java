@@ -10,11 +10,9 @@ final class TransactionCommands {
     private static final String FLAGS = "noscript loading stale fast allow_busy";
 
     private final Server server;
-    private final TransactionLimiter limiter;
 
-    TransactionCommands(Server server, TransactionLimiter limiter) {
+    TransactionCommands(Server server) {
         this.server = server;
-        this.limiter = limiter;
     }
 
     void define(CommandTable table) {
@@ -29,7 +27,7 @@ final class TransactionCommands {
                 .since("1.2.0")
                 .complexity("Depends on commands in the transaction")
                 .doc("Atomically runs the commands queued since MULTI.", "")
-                .onArrival(call -> call.client().multi().exec(call, server, limiter));
+                .onArrival(call -> call.client().multi().exec(call, server.statistics()));
         transaction(table, "discard", 1, FLAGS)
                 .complexity("O(N), when N is the number of queued commands")
                 .doc("Discards the commands queued since MULTI.", "")
@@ -42,7 +40,6 @@ final class TransactionCommands {
                 });
         CommandSpec watch = transaction(table, "watch", -2, FLAGS)
                 .key(1, -1, 1, "RO")
-                .sharingASlot()
                 .since("2.2.0")
                 .complexity("O(1) for every key.")
                 .doc("Makes the next EXEC abort if any of these keys changes first.", "key [key ...]");

@@ -1,11 +1,7 @@
 package io.elastickv.redis.internal.command;
 
-import io.elastickv.api.AsyncKeyValueStore;
-import io.elastickv.api.Bytes;
-import io.elastickv.api.Transaction;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -29,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TransactionLimiter {
 
-    /** The memory that a transaction in progress is assumed to need in addition to its keys. */
+    /** The memory that a transaction in progress is assumed to need in addition to its keys and arguments. */
     static final int OVERHEAD_BYTES = 1024;
 
     private record Waiting(long bytes, Runnable start) {}
@@ -57,12 +53,17 @@ final class TransactionLimiter {
         this.nanoTime = nanoTime;
     }
 
-    /** Runs a transaction as soon as there is room. The time that the transaction waits counts toward its timeout. */
-    <T> CompletableFuture<T> transact(AsyncKeyValueStore store, List<Bytes> keys, Function<Transaction, T> body) {
-        long bytes = OVERHEAD_BYTES + keys.stream().mapToLong(Bytes::length).sum();
+    /**
+     * Runs a transaction as soon as there is room. The time that the transaction waits counts toward its timeout.
+     *
+     * @param requestBytes the size of the transaction's keys and arguments
+     * @param transaction starts the transaction with the given timeout
+     */
+    <T> CompletableFuture<T> run(long requestBytes, Function<Duration, CompletableFuture<T>> transaction) {
+        long bytes = OVERHEAD_BYTES + requestBytes;
         long arrivalNanos = nanoTime.getAsLong();
         CompletableFuture<T> result = new CompletableFuture<>();
-        Runnable start = () -> Futures.whenDone(start(store, keys, body, arrivalNanos), (value, failure) -> {
+        Runnable start = () -> Futures.whenDone(start(transaction, arrivalNanos), (value, failure) -> {
             if (failure == null) {
                 result.complete(value);
             } else {
@@ -81,8 +82,7 @@ final class TransactionLimiter {
         return result;
     }
 
-    private <T> CompletableFuture<T> start(
-            AsyncKeyValueStore store, List<Bytes> keys, Function<Transaction, T> body, long arrivalNanos) {
+    private <T> CompletableFuture<T> start(Function<Duration, CompletableFuture<T>> transaction, long arrivalNanos) {
         long leftNanos = timeoutNanos - (nanoTime.getAsLong() - arrivalNanos);
         // Refuse the transaction if it has used up most of its timeout while waiting. If it started now, it would
         // likely time out, and the client would not know whether it took effect.
@@ -91,7 +91,7 @@ final class TransactionLimiter {
                     new CommandException("TRYAGAIN Too many commands are waiting on this node: not applied"));
         }
         try {
-            return store.withTimeout(Duration.ofNanos(leftNanos)).transact(keys, body);
+            return transaction.apply(Duration.ofNanos(leftNanos));
         } catch (RuntimeException | Error e) { // The room must be released in any case.
             return CompletableFuture.failedFuture(e);
         }

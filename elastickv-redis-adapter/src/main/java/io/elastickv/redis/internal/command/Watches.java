@@ -7,12 +7,13 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
-import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The keys that a connection watches, with the state that each key had at the time of its {@code WATCH}. When a
@@ -32,12 +33,15 @@ final class Watches {
      * version 0 for that key. {@code WATCH} never records the version 0, so the two versions differ, and the key
      * correctly counts as changed.
      */
-    private record Seen(long version, Optional<Instant> expiresAt) {
+    record Seen(long version, long expiresAtMillis) {
 
-        private static final Seen ABSENT = new Seen(-1, Optional.empty());
+        private static final Seen ABSENT = new Seen(-1, -1);
 
         static Seen of(Optional<KeyInfo> found) {
-            return found.map(info -> new Seen(info.version(), info.expiresAt())).orElse(ABSENT);
+            return found.map(info -> new Seen(
+                            info.version(),
+                            info.expiresAt().map(Instant::toEpochMilli).orElse(-1L)))
+                    .orElse(ABSENT);
         }
     }
 
@@ -69,12 +73,11 @@ final class Watches {
     }
 
     /**
-     * Returns whether any key has changed since it was first watched. A key whose {@code WATCH} failed has no recorded
-     * state and counts as changed.
-     *
-     * @param current reads the current state of a key
+     * Returns the recorded state of each watched key. Returns null if a {@code WATCH} has failed, because the keys of
+     * that command have no recorded state and must count as changed.
      */
-    boolean changed(Function<Bytes, Optional<KeyInfo>> current) {
-        return keys.stream().anyMatch(key -> !Seen.of(current.apply(key)).equals(seen.get(key)));
+    @Nullable
+    Map<Bytes, Seen> seen() {
+        return seen.size() == keys.size() ? seen : null;
     }
 }

@@ -2,8 +2,10 @@ package io.elastickv.redis.internal.resp;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.elastickv.api.Bytes;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable reply to a client, independent of the protocol version. {@link ReplyWriter} encodes a reply as RESP2 or
@@ -17,9 +19,34 @@ public sealed interface Reply {
      */
     long MAX_BYTES = 64L << 20;
 
-    /** A pre-encoded reply whose bytes are the same in all protocol versions. */
+    /** A placeholder that sends no bytes to the client. */
+    record Nothing() implements Reply {}
+
+    /** A floating point number, written as a bulk string in RESP2. {@link Reals#format} produces the digits. */
+    record Real(double value) implements Reply {}
+
+    /** A truth value, written as the integer 1 or 0 in RESP2. */
+    record Bool(boolean value) implements Reply {}
+
+    /** An integer of any size, given as decimal digits and written as a bulk string in RESP2. */
+    record BigNumber(String digits) implements Reply {}
+
+    /** A message that does not answer a request, written as an array in RESP2. */
+    record Push(List<Reply> items) implements Reply {}
+
+    /**
+     * The result of a blocking command that found nothing to return. The adapter waits until one of the keys changes,
+     * and then runs the command again. If this reply is written, the client receives {@code onTimeout}.
+     *
+     * @param keys the store keys to wait for
+     * @param versions the version of each key that the command saw, or 0 for an absent key
+     * @param timeoutMillis the maximum time to wait, or 0 to wait forever
+     * @param retryArguments the command to run after a change, or null to repeat the original command
+     */
     @SuppressWarnings("ArrayRecordComponent") // Replies are never compared.
-    record Encoded(byte[] bytes) implements Reply {}
+    record Blocked(
+            List<Bytes> keys, long[] versions, long timeoutMillis, Reply onTimeout, byte @Nullable [][] retryArguments)
+            implements Reply {}
 
     /** A status line. */
     record Simple(String line) implements Reply {}
@@ -61,6 +88,16 @@ public sealed interface Reply {
     /** Returns the integer reply 1 for true and 0 for false. */
     static Reply integer(boolean value) {
         return value ? Replies.ONE : Replies.ZERO;
+    }
+
+    /** Returns a floating point reply. */
+    static Reply real(double value) {
+        return new Real(value);
+    }
+
+    /** Returns a bulk string reply, or a null reply if {@code bytes} is null. */
+    static Reply bulkOrNull(byte @Nullable [] bytes) {
+        return bytes == null ? Replies.NULL : new Bulk(bytes);
     }
 
     /** Returns a bulk string reply. */
@@ -130,6 +167,15 @@ public sealed interface Reply {
         }
         if (this instanceof Group group) {
             return weightOf(group.items());
+        }
+        if (this instanceof Push push) {
+            return weightOf(push.items());
+        }
+        if (this instanceof Simple simple) {
+            return 32L + simple.line().length();
+        }
+        if (this instanceof BigNumber number) {
+            return 32L + number.digits().length();
         }
         if (this instanceof Verbatim verbatim) {
             return 32L + verbatim.bytes().length;

@@ -18,6 +18,7 @@ public final class ReplyWriter {
 
     private static final int BUFFER_BYTES = 16 * 1024;
     private static final int COPY_LIMIT_BYTES = 8 * 1024;
+    private static final byte[] OK = "+OK\r\n".getBytes(UTF_8);
     private static final byte[] MIN_LONG = Long.toString(Long.MIN_VALUE).getBytes(UTF_8);
 
     private final ByteBufAllocator allocator;
@@ -32,8 +33,12 @@ public final class ReplyWriter {
 
     /** Writes one reply. */
     public void write(Reply reply, boolean resp3) {
-        if (reply instanceof Reply.Encoded encoded) {
-            room(encoded.bytes().length).writeBytes(encoded.bytes());
+        if (reply instanceof Reply.Simple simple) {
+            if (simple.line().equals("OK")) {
+                room(OK.length).writeBytes(OK);
+            } else {
+                line('+', simple.line());
+            }
         } else if (reply instanceof Reply.Bulk bulk) {
             string(bulk.bytes());
         } else if (reply instanceof Reply.Int integer) {
@@ -45,8 +50,6 @@ public final class ReplyWriter {
             room(5).writeCharSequence(resp3 ? "_\r\n" : none.array() ? "*-1\r\n" : "$-1\r\n", UTF_8);
         } else if (reply instanceof Reply.Failure failure) {
             line('-', failure.line());
-        } else if (reply instanceof Reply.Simple simple) {
-            line('+', simple.line());
         } else if (reply instanceof Reply.Dictionary dictionary) {
             List<Reply> items = dictionary.keysAndValues();
             number(resp3 ? '%' : '*', resp3 ? items.size() / 2 : items.size());
@@ -56,6 +59,29 @@ public final class ReplyWriter {
             all(group.items(), resp3);
         } else if (reply instanceof Reply.Verbatim verbatim) {
             verbatim(verbatim.bytes(), resp3);
+        } else if (reply instanceof Reply.Real real) {
+            digits(',', Reals.format(real.value()), resp3);
+        } else if (reply instanceof Reply.BigNumber number) {
+            digits('(', number.digits(), resp3);
+        } else if (reply instanceof Reply.Push push) {
+            number(resp3 ? '>' : '*', push.items().size());
+            all(push.items(), resp3);
+        } else if (reply instanceof Reply.Bool bool) {
+            if (resp3) {
+                line('#', bool.value() ? "t" : "f");
+            } else {
+                number(':', bool.value() ? 1 : 0);
+            }
+        } else if (reply instanceof Reply.Blocked blocked) {
+            write(blocked.onTimeout(), resp3);
+        }
+    }
+
+    private void digits(char type, String text, boolean resp3) {
+        if (resp3) {
+            line(type, text);
+        } else {
+            string(text.getBytes(ISO_8859_1));
         }
     }
 

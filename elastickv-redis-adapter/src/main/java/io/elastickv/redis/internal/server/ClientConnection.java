@@ -76,7 +76,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
                 table,
                 server.statistics(),
                 client,
-                server.store(),
+                server.runner(),
                 this,
                 server.maxCallsPerClient(),
                 server.maxUnreadBytes());

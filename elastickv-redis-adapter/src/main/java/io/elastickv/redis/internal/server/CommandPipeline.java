@@ -1,21 +1,21 @@
 package io.elastickv.redis.internal.server;
 
-import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.redis.internal.command.Ascii;
 import io.elastickv.redis.internal.command.ClientState;
 import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.CommandRunner;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
-import io.elastickv.redis.internal.command.Failures;
+import io.elastickv.redis.internal.command.Exec;
 import io.elastickv.redis.internal.command.Handler;
 import io.elastickv.redis.internal.command.Permissions;
 import io.elastickv.redis.internal.command.Statistics;
-import io.elastickv.redis.internal.command.Transaction;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -71,7 +71,7 @@ final class CommandPipeline {
     private final CommandTable table;
     private final Statistics statistics;
     private final Session client;
-    private final AsyncKeyValueStore store;
+    private final CommandRunner runner;
     private final Connection connection;
     private final int maxCalls;
     private final long maxBytes;
@@ -96,14 +96,14 @@ final class CommandPipeline {
             CommandTable table,
             Statistics statistics,
             Session client,
-            AsyncKeyValueStore store,
+            CommandRunner runner,
             Connection connection,
             int maxCalls,
             long maxBytes) {
         this.table = table;
         this.statistics = statistics;
         this.client = client;
-        this.store = store;
+        this.runner = runner;
         this.connection = connection;
         this.maxCalls = maxCalls;
         this.maxBytes = maxBytes;
@@ -113,8 +113,8 @@ final class CommandPipeline {
         return client;
     }
 
-    AsyncKeyValueStore store() {
-        return store;
+    CommandRunner runner() {
+        return runner;
     }
 
     /**
@@ -201,7 +201,7 @@ final class CommandPipeline {
             Permissions.check(client, spec, arguments);
             Bytes[] keys = spec.keysOf(call);
             if (client.multi().takes(spec)) {
-                client.multi().add(spec, call, keys, call.requestBytes());
+                client.multi().add(spec, call, call.requestBytes());
                 call.queued = true;
                 call.reply(Replies.QUEUED);
                 return;
@@ -214,21 +214,15 @@ final class CommandPipeline {
             }
             throw client.multi().refused(arguments[0], error);
         }
-        Handler handler;
-        try {
-            handler = spec.handler(call);
-        } catch (CommandException error) {
-            // Redis's command statistics count CROSSSLOT as a rejected call, because Redis detects that error before it
-            // executes the command. The other errors that can occur here count as failed calls.
-            call.refused = Failures.CROSS_SLOT.equals(error.getMessage());
-            throw error;
-        }
+        Handler handler = spec.handler(call);
+        CommandSpec.Order order = spec.order();
         call.handler = handler;
-        if (handler instanceof Transaction transaction) {
-            call.keys = transaction.keys();
-            call.hold(transaction.bytes());
+        if (handler instanceof Exec exec) {
+            call.keys = exec.keys();
+            call.hold(exec.bytes());
+            order = exec.order();
         }
-        switch (spec.order()) {
+        switch (order) {
             case IMMEDIATE:
                 call.start();
                 run(call);
@@ -324,7 +318,7 @@ final class CommandPipeline {
      * conditions:
      *
      * <ul>
-     *   <li>It is the same Redis command as {@code call}.
+     *   <li>It is the same Redis command as {@code call}, on the same keys.
      *   <li>It is the only call that waits for {@code call}.
      *   <li>It waits for nothing but {@code call}.
      * </ul>
@@ -335,7 +329,7 @@ final class CommandPipeline {
             return null;
         }
         PendingCall next = dependants.get(0);
-        return next.blockers == 1 && next.spec == spec ? next : null;
+        return next.blockers == 1 && next.spec == spec && Arrays.equals(next.keys, call.keys) ? next : null;
     }
 
     private static void run(PendingCall call) {

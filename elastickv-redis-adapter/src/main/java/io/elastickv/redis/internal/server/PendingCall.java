@@ -1,9 +1,9 @@
 package io.elastickv.redis.internal.server;
 
-import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.ClientState;
+import io.elastickv.redis.internal.command.CommandRunner;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.Handler;
 import io.elastickv.redis.internal.resp.Reply;
@@ -20,6 +20,7 @@ final class PendingCall extends Call {
     private static final Bytes[] NO_KEYS = new Bytes[0];
 
     private final CommandPipeline pipeline;
+    private final int database;
     private long requestBytes;
 
     /** The requested command, or null if the command does not exist. */
@@ -67,6 +68,7 @@ final class PendingCall extends Call {
     PendingCall(CommandPipeline pipeline, byte[][] arguments) {
         super(arguments);
         this.pipeline = pipeline;
+        this.database = pipeline.client().database();
         long bytes = 64;
         for (byte[] argument : arguments) {
             bytes += argument.length + 32L;
@@ -115,8 +117,18 @@ final class PendingCall extends Call {
     }
 
     @Override
-    public AsyncKeyValueStore store() {
-        return pipeline.store();
+    public int database() {
+        return database;
+    }
+
+    @Override
+    public boolean resp3() {
+        return resp3;
+    }
+
+    @Override
+    public CommandRunner runner() {
+        return pipeline.runner();
     }
 
     @Override

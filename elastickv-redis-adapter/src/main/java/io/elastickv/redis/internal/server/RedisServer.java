@@ -1,11 +1,11 @@
 package io.elastickv.redis.internal.server;
 
-import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.command.ClientState;
+import io.elastickv.redis.internal.command.CommandRunner;
 import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Commands;
 import io.elastickv.redis.internal.command.Server;
@@ -79,7 +79,7 @@ public final class RedisServer implements Server, AutoCloseable {
 
     private final ElastickvNode node;
     private final Config config;
-    private final AsyncKeyValueStore store;
+    private final CommandRunner runner;
     private final Statistics statistics = new Statistics();
     private final CommandTable table;
     private final AtomicLong clientIds = new AtomicLong();
@@ -114,8 +114,8 @@ public final class RedisServer implements Server, AutoCloseable {
             config.tls().check();
         }
         this.handshakes = new Semaphore(Math.max(BACKLOG, config.maxClients()));
-        this.store = node.asyncStore().withTimeout(config.timeout());
         this.table = Commands.table(this);
+        this.runner = new CommandRunner(this, table);
         AdapterThreads threads = new AdapterThreads(node.name());
         this.blocking = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
         this.shortLivedThreads = new ShortLivedThreads(threads);
@@ -246,8 +246,9 @@ public final class RedisServer implements Server, AutoCloseable {
         return node;
     }
 
-    AsyncKeyValueStore store() {
-        return store;
+    @Override
+    public CommandRunner runner() {
+        return runner;
     }
 
     @Override

@@ -45,6 +45,7 @@ final class Session implements ClientState {
     private volatile String libraryName = "";
     private volatile String libraryVersion = "";
     private volatile boolean resp3;
+    private volatile int database;
     private volatile @Nullable Account account;
     private volatile long lastNanos = createdNanos;
     private volatile String lastCommand = "NULL";
@@ -132,6 +133,16 @@ final class Session implements ClientState {
         resp3 = value;
     }
 
+    @Override
+    public int database() {
+        return database;
+    }
+
+    @Override
+    public void database(int index) {
+        database = index;
+    }
+
     boolean authenticated() {
         return account != null;
     }
@@ -197,6 +208,7 @@ final class Session implements ClientState {
     public void reset() {
         name = "";
         resp3 = false;
+        database = 0;
         flags = "";
         replies = ReplyMode.ON;
         multi.discard();
@@ -223,7 +235,7 @@ final class Session implements ClientState {
                 + name
                 + " age=" + (now - createdNanos) / 1_000_000_000L + " idle=" + (now - lastNanos) / 1_000_000_000L
                 + " flags=" + (letters.isEmpty() ? "N" : letters)
-                + " db=0 sub=0 psub=0 ssub=0 multi=" + queued
+                + " db=" + database + " sub=0 psub=0 ssub=0 multi=" + queued
                 + " qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0"
                 + " omem=0 tot-mem=0 events=r cmd=" + lastCommand + " user="
                 + (user != null ? new String(user.name().getBytes(ISO_8859_1), UTF_8) : "(superuser)")

@@ -2,9 +2,6 @@ package io.elastickv.redis.internal.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elastickv.api.AsyncKeyValueStore;
-import io.elastickv.api.Bytes;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,20 +20,16 @@ class TransactionLimiterTest {
     private final TransactionLimiter limiter =
             new TransactionLimiter(2 * TransactionLimiter.OVERHEAD_BYTES + 2, TIMEOUT, () -> nowNanos);
 
-    private final AsyncKeyValueStore store = (AsyncKeyValueStore) Proxy.newProxyInstance(
-            getClass().getClassLoader(), new Class<?>[] {AsyncKeyValueStore.class}, (proxy, method, arguments) -> {
-                if (method.getName().equals("withTimeout")) {
-                    timeouts.add((Duration) arguments[0]);
-                    return proxy;
-                }
-                CompletableFuture<String> transaction = new CompletableFuture<>();
-                started.add(transaction);
-                return transaction;
-            });
+    private CompletableFuture<String> start(Duration timeout) {
+        timeouts.add(timeout);
+        CompletableFuture<String> transaction = new CompletableFuture<>();
+        started.add(transaction);
+        return transaction;
+    }
 
     private List<CompletableFuture<String>> submit(int count, String key) {
         return IntStream.range(0, count)
-                .mapToObj(i -> limiter.transact(store, List.of(Bytes.utf8(key)), transaction -> ""))
+                .mapToObj(i -> limiter.run(key.length(), this::start))
                 .toList();
     }
 

@@ -1,0 +1,233 @@
+package io.elastickv.redis.internal.command;
+
+import io.elastickv.api.AsyncKeyValueStore;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.Limits;
+import io.elastickv.api.Transaction;
+import io.elastickv.api.internal.HiddenKeys;
+import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.redis.internal.acl.User;
+import io.elastickv.redis.internal.resp.Reply;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs lists of {@link DataCommand data commands} atomically (ADR 0059). Thread-safe.
+ *
+ * <p>Every adapter registers the same function on its node. A request normally goes to that function on the leader of
+ * the request's first key. The calling node runs the commands itself, in an ordinary transaction, in these cases:
+ *
+ * <ul>
+ *   <li>Cluster version 3 is not active yet.
+ *   <li>The request or the reply is too large for a function call.
+ *   <li>The leader's adapter does not know one of the commands, for example because it has no script engine.
+ * </ul>
+ */
+public final class CommandRunner {
+
+    /** The name of the registered function. */
+    static final String FUNCTION = "elastickv.redis";
+
+    /** The result with which the function, having changed nothing, asks the calling node to run the commands. */
+    private static final Bytes DECLINED = Bytes.empty();
+
+    /** The groups of commands that store nothing but strings, and therefore work before cluster version 3. */
+    private static final Set<String> STRING_GROUPS = Set.of("string", "generic", "bitmap");
+
+    /** The text that the store puts before the message of a limit that a function has exceeded. */
+    private static final String THROWN =
+            "function " + FUNCTION + " has thrown " + InvalidRequestException.class.getName() + ": ";
+
+    private final CommandTable table;
+    private final AsyncKeyValueStore store;
+    private final @Nullable NodeInternals internals;
+    private final InstantSource clock;
+    private final TransactionLimiter limiter;
+
+    /**
+     * Creates a runner and registers its function on the node. The function replaces that of any other adapter on the
+     * node, and stays registered after the adapter is closed, because other adapters on the node may still need it.
+     */
+    public CommandRunner(Server server, CommandTable table) {
+        this.table = table;
+        this.store = server.node().asyncStore().withTimeout(server.timeout());
+        this.internals = NodeInternals.find(server.node()).orElse(null);
+        this.clock = server.clock();
+        this.limiter = new TransactionLimiter(server.timeout());
+        if (internals != null) {
+            server.node().functions().registerTransaction(FUNCTION, this::serve);
+        }
+    }
+
+    /** Returns the store, configured with the adapter's operation timeout. */
+    public AsyncKeyValueStore store() {
+        return store;
+    }
+
+    /** Returns whether collections, scripts, messages and the databases 1 to 15 are available. */
+    public boolean supportsCollections() {
+        return internals != null && internals.supportsCollections();
+    }
+
+    /**
+     * Returns the node's internal operations.
+     *
+     * @param feature the feature that needs the operations, for the error message
+     * @throws CommandException if cluster version 3 is not active
+     */
+    public NodeInternals require(String feature) {
+        if (internals == null || !internals.supportsCollections()) {
+            throw new CommandException("ERR " + feature + " needs cluster version 3, which is not active yet:"
+                    + " finish the upgrade of all nodes");
+        }
+        return internals;
+    }
+
+    /** Runs one command for a call. See {@link Call#attempt}. */
+    CompletableFuture<Reply> run(Call call, byte[][] command, @Nullable Bytes wokenBy) {
+        Request.Step step = new Request.Step(command, call.database(), call.resp3());
+        return run(call.client(), List.of(step), true, wokenBy, Map.of())
+                .thenApply(result ->
+                        result instanceof Reply.Array all ? all.items().get(0) : result);
+    }
+
+    /**
+     * Runs pipelined calls in one request. If the request fails as a whole because of a limit, the calls run one after
+     * another, so that each call gets the reply that it would have got alone.
+     */
+    void runAll(List<? extends Call> calls) {
+        List<Request.Step> steps = new ArrayList<>(calls.size());
+        calls.forEach(call -> steps.add(new Request.Step(call.arguments(), call.database(), call.resp3())));
+        Futures.whenDone(run(calls.get(0).client(), steps, false, null, Map.of()), (result, failure) -> {
+            if (failure != null && !(Failures.cause(failure) instanceof InvalidRequestException)) {
+                calls.forEach(call -> call.fail(failure));
+            } else if (result instanceof Reply.Array all) {
+                for (int i = 0; i < calls.size(); i++) {
+                    calls.get(i).reply(all.items().get(i));
+                }
+            } else {
+                runOneByOne(calls, 0);
+            }
+        });
+    }
+
+    private void runOneByOne(List<? extends Call> calls, int index) {
+        if (index < calls.size()) {
+            Call call = calls.get(index);
+            Futures.whenDone(run(call, call.arguments(), null), (reply, failure) -> {
+                call.reply(failure == null ? reply : Failures.replyTo(failure));
+                runOneByOne(calls, index + 1);
+            });
+        }
+    }
+
+    /** Runs commands atomically. The future completes with the result of {@link Execution#execute()}. */
+    CompletableFuture<Reply> run(
+            ClientState client,
+            List<Request.Step> steps,
+            boolean mayBlock,
+            @Nullable Bytes wokenBy,
+            Map<Bytes, Watches.Seen> watched) {
+        Set<Bytes> distinct = new LinkedHashSet<>();
+        boolean scripts = false;
+        try {
+            for (Request.Step step : steps) {
+                CommandSpec spec = table.resolve(step.arguments());
+                if (!supportsCollections() && !STRING_GROUPS.contains(spec.group())) {
+                    require("the command '" + spec.fullName() + "'");
+                }
+                scripts |= spec.categories().contains("scripting");
+                Collections.addAll(distinct, spec.keysOf(Arguments.of(step.arguments(), step.database())));
+            }
+            if (!supportsCollections() && distinct.stream().anyMatch(HiddenKeys::isHidden)) {
+                require(Databases.FEATURE);
+            }
+        } catch (CommandException refused) {
+            return CompletableFuture.failedFuture(refused);
+        }
+        distinct.addAll(watched.keySet());
+        List<Bytes> keys = distinct.isEmpty() ? List.of(unusedKey()) : List.copyOf(distinct);
+        User user = client.user();
+        String rules = scripts ? Permissions.rulesForScripts(user) : "";
+        Request request = new Request(steps, mayBlock, wokenBy, rules, watched);
+        Bytes argument = supportsCollections() ? request.encode() : null;
+        long keyBytes = 0;
+        for (Bytes key : keys) {
+            keyBytes += key.length();
+        }
+        if (argument == null || argument.length() + keyBytes > Limits.MAX_VALUE_BYTES) {
+            return limiter.run(keyBytes, timeout -> runHere(request, keys, timeout));
+        }
+        return limiter.run(keyBytes + argument.length(), timeout -> call(request, keys, argument, timeout));
+    }
+
+    /** Returns a key for a request without keys. The slot is random, so such requests do not wait for each other. */
+    private static Bytes unusedKey() {
+        return HiddenKeys.of(HiddenKeys.SETTING, ThreadLocalRandom.current().nextInt(KeySlot.COUNT), new byte[0]);
+    }
+
+    private CompletableFuture<Reply> call(Request request, List<Bytes> keys, Bytes argument, Duration timeout) {
+        long startNanos = System.nanoTime();
+        return Objects.requireNonNull(internals)
+                .call(FUNCTION, keys, argument, timeout)
+                .thenCompose(result -> {
+                    if (!result.equals(DECLINED)) {
+                        return CompletableFuture.completedFuture(ReplyCodec.decode(result));
+                    }
+                    long leftNanos = timeout.toNanos() - (System.nanoTime() - startNanos);
+                    return runHere(request, keys, Duration.ofNanos(Math.max(leftNanos, 1_000_000)));
+                });
+    }
+
+    private CompletableFuture<Reply> runHere(Request request, List<Bytes> keys, Duration timeout) {
+        return store.withTimeout(timeout).transact(keys, transaction -> {
+            Execution execution = new Execution(table, request, transaction, keys, clock);
+            Reply reply = execution.execute();
+            execution.commit();
+            return reply;
+        });
+    }
+
+    /** Implements the registered function. */
+    private Bytes serve(Transaction transaction, List<Bytes> keys, Bytes argument) {
+        Request request = Request.decode(argument);
+        if (request == null || !knowsCommandsOf(request)) {
+            return DECLINED;
+        }
+        Execution execution = new Execution(table, request, transaction, keys, clock);
+        Bytes result = ReplyCodec.encode(execution.execute());
+        if (result == null) {
+            return DECLINED;
+        }
+        execution.commit();
+        return result;
+    }
+
+    private boolean knowsCommandsOf(Request request) {
+        for (Request.Step step : request.steps()) {
+            CommandSpec spec = table.find(step.arguments());
+            if (spec == null || spec.dataCommand() == null || !spec.accepts(step.arguments().length)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Returns the message of a refused request, without the name of the function, which means nothing to a client. */
+    static String messageOf(InvalidRequestException invalid) {
+        String message = String.valueOf(invalid.getMessage());
+        return message.startsWith(THROWN) ? message.substring(THROWN.length()) : message;
+    }
+}

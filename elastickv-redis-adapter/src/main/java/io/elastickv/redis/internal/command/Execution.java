@@ -1,0 +1,319 @@
+package io.elastickv.redis.internal.command;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Expiry;
+import io.elastickv.api.KeyInfo;
+import io.elastickv.api.Limits;
+import io.elastickv.api.Transaction;
+import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.api.internal.collection.Keyspace;
+import io.elastickv.api.internal.collection.WrongTypeException;
+import io.elastickv.redis.internal.acl.Rules;
+import io.elastickv.redis.internal.acl.User;
+import io.elastickv.redis.internal.resp.Replies;
+import io.elastickv.redis.internal.resp.Reply;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the commands of a {@link Request} in one attempt of a store transaction. Not thread-safe.
+ *
+ * <p>The commands change only a {@link Keyspace}, which writes nothing to the transaction until {@link #commit} is
+ * called. Commands normally fail before they change anything. If a command does throw after a change, this class drops
+ * the keyspace and runs all commands again, skipping the failed command. The clock and the random numbers are the same
+ * in each such pass, so the commands before the failed one behave as they did before.
+ */
+final class Execution {
+
+    /** The maximum number of commands in a request that may fail after they have changed something. */
+    private static final int MAX_UNDONE_COMMANDS = 16;
+
+    /** The maximum total size of the strings that the commands may copy. The limit keeps a pass to about one second. */
+    private static final long MAX_COPIED_BYTES = 1L << 30;
+
+    static final String TOO_LARGE = "ERR transaction too large: replies of more than " + Reply.MAX_BYTES
+            + " bytes, or parts of values changed too often: not applied";
+
+    /** Ends a pass over the commands. The exception is not a {@link CommandException}, so no script can catch it. */
+    private static final class Abort extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        /** @param error the error that the whole request fails with, or null to start another pass */
+        Abort(@Nullable String error) {
+            super(error, null, false, false);
+        }
+    }
+
+    private final CommandTable table;
+    private final Request request;
+    private final Transaction transaction;
+    private final List<Bytes> declaredKeys;
+    private final InstantSource clock;
+    private final long seed = ThreadLocalRandom.current().nextLong();
+
+    /** The errors of the commands that later passes skip. The map's key is the command's {@link #position}. */
+    private final Map<Long, Reply> undone = new HashMap<>();
+
+    private long nowMillis = -1;
+    private @Nullable User user;
+
+    // The remaining fields belong to the current pass.
+    private Keyspace keyspace;
+    private SplittableRandom random = new SplittableRandom(seed);
+    private Messaging.@Nullable Outbox outbox;
+
+    /** The keys to which a command has given an absolute expiry time, which may have passed already. */
+    private final Set<Bytes> expiring = new HashSet<>();
+
+    /** Identifies the next command: the index of the step in the upper half, and a count of its commands below. */
+    private long position;
+
+    private boolean wrote;
+
+    /** Whether a command that can add data has changed something. A full node refuses such a request, as Redis does. */
+    private boolean grew;
+
+    private long messages;
+    private long copiedBytes;
+    private long readBytes;
+
+    /** The keys whose strings the commands have read or written. */
+    private final Set<Bytes> stringsInMemory = new HashSet<>();
+
+    Execution(
+            CommandTable table,
+            Request request,
+            Transaction transaction,
+            List<Bytes> declaredKeys,
+            InstantSource clock) {
+        this.table = table;
+        this.request = request;
+        this.transaction = transaction;
+        this.declaredKeys = declaredKeys;
+        this.clock = clock;
+        this.keyspace = newKeyspace();
+    }
+
+    private Keyspace newKeyspace() {
+        return new Keyspace(transaction, () -> ThreadLocalRandom.current().nextLong());
+    }
+
+    /**
+     * Runs the commands without writing to the transaction. Returns an array with the reply of each command, a null
+     * array if a watched key has changed, or an error if the whole request fails.
+     */
+    Reply execute() {
+        for (Map.Entry<Bytes, Watches.Seen> watched : request.watched().entrySet()) {
+            if (!Watches.Seen.of(transaction.metadata(watched.getKey())).equals(watched.getValue())) {
+                return Replies.NULL_ARRAY;
+            }
+        }
+        while (true) {
+            try {
+                return pass();
+            } catch (Abort abort) {
+                keyspace = newKeyspace();
+                random = new SplittableRandom(seed);
+                outbox = null;
+                wrote = false;
+                grew = false;
+                expiring.clear();
+                stringsInMemory.clear();
+                readBytes = 0;
+                copiedBytes = 0;
+                if (abort.getMessage() != null) {
+                    return Reply.error(abort.getMessage());
+                }
+            }
+        }
+    }
+
+    /** Writes the changes and the messages of the commands to the transaction. */
+    void commit() {
+        if (wrote && !grew) {
+            NodeInternals.allowOnFullNode(transaction);
+        }
+        keyspace.flush();
+        if (outbox != null) {
+            outbox.flush();
+        }
+    }
+
+    private Reply pass() {
+        List<Reply> replies = new ArrayList<>(request.steps().size());
+        long replyBytes = 0;
+        for (Request.Step step : request.steps()) {
+            position = (long) replies.size() << Integer.SIZE;
+            CommandSpec spec = table.resolve(step.arguments());
+            DataCommand code = Objects.requireNonNull(spec.dataCommand());
+            Reply reply = run(spec, code, new Invocation(this, step.arguments(), step.database(), step.resp3(), null));
+            replyBytes += reply.weight();
+            if (replyBytes > Reply.MAX_BYTES) {
+                throw new Abort(
+                        request.mayBlock()
+                                ? "ERR reply of more than " + Reply.MAX_BYTES
+                                        + " bytes: not applied; ask for fewer elements"
+                                : TOO_LARGE);
+            }
+            replies.add(reply);
+        }
+        return Reply.array(replies);
+    }
+
+    /** Runs a command of the request or of a script, and converts the command's failure to an error reply. */
+    Reply run(CommandSpec spec, DataCommand code, Invocation invocation) {
+        long command = position++;
+        Reply skipped = undone.isEmpty() ? null : undone.get(command);
+        if (skipped != null) {
+            return skipped;
+        }
+        long changesBefore = keyspace.changeCount() + messages;
+        try {
+            Reply reply = code.run(invocation);
+            if (spec.writes() && keyspace.changeCount() + messages != changesBefore) {
+                wrote = true;
+                grew |= spec.flags().contains("denyoom");
+            }
+            return reply;
+        } catch (CommandException | WrongTypeException failure) {
+            Reply error = Failures.replyTo(failure);
+            if (keyspace.changeCount() + messages == changesBefore) {
+                return error;
+            }
+            undone.put(command, error);
+            throw new Abort(
+                    undone.size() <= MAX_UNDONE_COMMANDS
+                            ? null
+                            : "ERR more than " + MAX_UNDONE_COMMANDS + " commands failed halfway: not applied: "
+                                    + failure.getMessage());
+        }
+    }
+
+    /** Records that a command has read a string, and fails the request if the stored strings take too much memory. */
+    void read(Bytes key, long bytes) {
+        if (stringsInMemory.add(key)) {
+            readBytes += bytes;
+        }
+        if (readBytes > Limits.MAX_RESULT_BYTES) {
+            throw new Abort("ERR transaction too large: reads values of more than " + Limits.MAX_RESULT_BYTES
+                    + " bytes: not applied");
+        }
+    }
+
+    /** Records that a command has written a string, and fails the request if the commands have copied too much. */
+    void written(Bytes key, long bytes) {
+        stringsInMemory.add(key);
+        copiedBytes += bytes;
+        if (copiedBytes > MAX_COPIED_BYTES) {
+            throw new Abort(TOO_LARGE);
+        }
+    }
+
+    /**
+     * Records that a command has set the expiry of a key. The store decides at the commit whether an absolute time has
+     * passed. Only if a later command of the request uses the key, {@link #removeIfExpired} has to decide earlier.
+     */
+    void expirySet(Bytes key, Expiry expiry) {
+        if (expiry instanceof Expiry.At) {
+            expiring.add(key);
+        }
+    }
+
+    /** Deletes a key if an earlier command of the request has given the key an expiry time in the past. */
+    void removeIfExpired(Bytes key) {
+        if (!expiring.isEmpty()
+                && expiring.remove(key)
+                && keyspace.expiry(key) instanceof Expiry.At at
+                && at.instant().toEpochMilli() <= nowMillis(key)) {
+            keyspace.delete(key);
+        }
+    }
+
+    /**
+     * Returns the time of the request, preferably by the store's clock. A transaction cannot read that clock directly,
+     * but a stored key with an expiry reveals the time: a key that expires at 12:05 and has 5 minutes left was read at
+     * 12:00. If the request has no such key, the time comes from this node's clock.
+     *
+     * @param hint a key to examine before the declared keys, or null
+     */
+    long nowMillis(@Nullable Bytes hint) {
+        if (nowMillis < 0 && hint != null) {
+            nowMillis = storeTime(hint);
+        }
+        for (int i = 0; nowMillis < 0 && i < declaredKeys.size(); i++) {
+            nowMillis = storeTime(declaredKeys.get(i));
+        }
+        if (nowMillis < 0) {
+            nowMillis = clock.millis();
+        }
+        return nowMillis;
+    }
+
+    private long storeTime(Bytes key) {
+        KeyInfo info = transaction.metadata(key).orElse(null);
+        return info == null || info.expiresAt().isEmpty() || info.timeToLive().isEmpty()
+                ? -1
+                : info.expiresAt().get().toEpochMilli()
+                        - info.timeToLive().get().toMillis();
+    }
+
+    void event(char eventClass, String event, Bytes storeKey) {
+        if (table.messaging() != null && outbox().event(eventClass, event, storeKey)) {
+            messages++;
+        }
+    }
+
+    long publish(byte[] channel, byte[] message, boolean sharded) {
+        messages++;
+        return outbox().publish(channel, message, sharded);
+    }
+
+    private Messaging.Outbox outbox() {
+        if (outbox == null) {
+            outbox = Objects.requireNonNull(table.messaging()).open(transaction);
+        }
+        return outbox;
+    }
+
+    /** Returns the permissions that restrict scripts, or null if scripts may do anything. */
+    @Nullable
+    User user() {
+        if (user == null && !request.rules().isEmpty()) {
+            user = Rules.parse("script", new String(request.rules().getBytes(ISO_8859_1), UTF_8));
+        }
+        return user;
+    }
+
+    CommandTable table() {
+        return table;
+    }
+
+    Request request() {
+        return request;
+    }
+
+    Transaction transaction() {
+        return transaction;
+    }
+
+    Keyspace keyspace() {
+        return keyspace;
+    }
+
+    RandomGenerator random() {
+        return random;
+    }
+}

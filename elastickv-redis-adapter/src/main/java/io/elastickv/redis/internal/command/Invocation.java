@@ -1,0 +1,199 @@
+package io.elastickv.redis.internal.command;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.KeyInfo;
+import io.elastickv.api.Transaction;
+import io.elastickv.api.internal.collection.Keyspace;
+import io.elastickv.redis.internal.acl.User;
+import io.elastickv.redis.internal.resp.Reply;
+import java.util.List;
+import java.util.Objects;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** One run of a {@link DataCommand}: the command's arguments, and its access to the keys. Not thread-safe. */
+public final class Invocation extends Arguments {
+
+    private final Execution execution;
+    private final int database;
+    private final boolean resp3;
+
+    /** The invocation of the script that called this command, or null if a client sent the command. */
+    private final @Nullable Invocation script;
+
+    /** The database of the commands that this invocation calls. {@code SELECT} in a script changes this field. */
+    private int scriptDatabase;
+
+    Invocation(Execution execution, byte[][] arguments, int database, boolean resp3, @Nullable Invocation script) {
+        super(arguments);
+        this.execution = execution;
+        this.database = database;
+        this.resp3 = resp3;
+        this.script = script;
+        this.scriptDatabase = database;
+    }
+
+    @Override
+    public int database() {
+        return database;
+    }
+
+    @Override
+    public Bytes storeKey(byte[] name) {
+        return storeKey(database, name);
+    }
+
+    /** Returns the store key for a key name in any database. */
+    public Bytes storeKey(int inDatabase, byte[] name) {
+        Bytes key = Databases.storeKey(inDatabase, name);
+        execution.removeIfExpired(key);
+        return key;
+    }
+
+    /** Returns the keys and their values, including the changes of the earlier commands of the same request. */
+    public Keyspace keyspace() {
+        return execution.keyspace();
+    }
+
+    /**
+     * Returns the store's transaction. The transaction does not show the changes in {@link #keyspace()}. A write to the
+     * transaction is kept even if the command fails, so prefer to write through the keyspace.
+     */
+    public Transaction transaction() {
+        return execution.transaction();
+    }
+
+    /** Returns whether the reply is for RESP3. A few commands nest their replies differently in RESP3. */
+    public boolean resp3() {
+        return resp3;
+    }
+
+    /** Returns the current Unix time in milliseconds, which is the same for all commands of a request. */
+    public long nowMillis() {
+        return execution.nowMillis(null);
+    }
+
+    /** Returns the source of random numbers for the command. */
+    public RandomGenerator random() {
+        return execution.random();
+    }
+
+    /**
+     * Reports a keyspace notification, which is delivered if the request commits and the class is enabled.
+     *
+     * @param eventClass the letter of the event's class in the setting {@code notify-keyspace-events}
+     */
+    public void event(char eventClass, String event, Bytes storeKey) {
+        execution.event(eventClass, event, storeKey);
+    }
+
+    /** Publishes a message, which is delivered if the request commits, and returns the number of receivers. */
+    public long publish(byte[] channel, byte[] message, boolean sharded) {
+        return execution.publish(channel, message, sharded);
+    }
+
+    /** Returns whether a script called the command. */
+    public boolean inScript() {
+        return script != null;
+    }
+
+    /** Returns whether the command has waited, and now runs again because a key has changed. */
+    public boolean wasBlocked() {
+        return wokenBy() != null;
+    }
+
+    /** Returns whether the command may wait, which is not the case in {@code MULTI} and in scripts. */
+    public boolean mayBlock() {
+        return script == null && execution.request().mayBlock();
+    }
+
+    /** Returns the store key whose change made a blocked command run again, or null in the command's first attempt. */
+    public @Nullable Bytes wokenBy() {
+        return execution.request().wokenBy();
+    }
+
+    /**
+     * Returns the reply with which a command waits for a change of one of the keys. If the command may not wait, the
+     * result is {@code onTimeout}.
+     *
+     * @param timeoutMillis the maximum time to wait, or 0 to wait forever
+     */
+    public Reply block(List<Bytes> storeKeys, long timeoutMillis, Reply onTimeout) {
+        return block(storeKeys, timeoutMillis, onTimeout, null);
+    }
+
+    /** Works like {@link #block(List, long, Reply)}, but the next attempt runs the command {@code retryArguments}. */
+    public Reply block(List<Bytes> storeKeys, long timeoutMillis, Reply onTimeout, byte @Nullable [][] retryArguments) {
+        if (!mayBlock()) {
+            return onTimeout;
+        }
+        long[] versions = new long[storeKeys.size()];
+        for (int i = 0; i < versions.length; i++) {
+            versions[i] = transaction()
+                    .metadata(storeKeys.get(i))
+                    .map(KeyInfo::version)
+                    .orElse(0L);
+        }
+        return new Reply.Blocked(storeKeys, versions, timeoutMillis, onTimeout, retryArguments);
+    }
+
+    /**
+     * Runs a command for a script. If the command is refused or fails, the result is an error reply. Any exception from
+     * this method ends the whole run, so the script must not be able to catch the exception.
+     *
+     * @param withResp3 whether the script expects the reply in the shape of RESP3
+     * @param readOnly whether to refuse commands that write
+     */
+    public Reply invoke(byte[][] command, boolean withResp3, boolean readOnly) {
+        CommandSpec spec = execution.table().find(command);
+        if (spec == null) {
+            String reason = execution.table().refusal(command);
+            return Reply.error(reason != null ? reason : "ERR Unknown Redis command called from script");
+        }
+        if (!spec.accepts(command.length)) {
+            return Reply.error("ERR Wrong number of args calling Redis command from script");
+        }
+        DataCommand code = spec.inScripts();
+        if (code == null || spec.flags().contains("noscript")) {
+            return Reply.error("ERR This Redis command is not allowed from script");
+        }
+        String denied = denied(spec, command);
+        if (denied != null) {
+            return Reply.error("ERR The user executing the script " + denied);
+        }
+        if (readOnly && (spec.writes() || spec.flags().contains("may_replicate"))) {
+            return Reply.error("ERR Write commands are not allowed from read-only scripts.");
+        }
+        return execution.run(spec, code, new Invocation(execution, command, scriptDatabase, withResp3, this));
+    }
+
+    /**
+     * Returns whether the ACL rules of the script's user allow a command.
+     *
+     * @throws CommandException if the command does not exist or has the wrong number of arguments
+     */
+    public boolean mayRun(byte[][] command) {
+        CommandSpec spec = execution.table().find(command);
+        if (spec == null) {
+            throw new CommandException("ERR Invalid command passed to redis.acl_check_cmd()");
+        }
+        if (!spec.accepts(command.length)) {
+            throw new CommandException("ERR Wrong number of args for redis.acl_check_cmd()");
+        }
+        return denied(spec, command) == null;
+    }
+
+    private @Nullable String denied(CommandSpec spec, byte[][] command) {
+        User user = execution.user();
+        return user == null ? null : Permissions.deniedInScript(user, spec, command);
+    }
+
+    /** Selects the database for the remaining commands of the script that called this command. */
+    void select(int index) {
+        Objects.requireNonNull(script).scriptDatabase = index;
+    }
+
+    Execution execution() {
+        return execution;
+    }
+}
