@@ -102,10 +102,10 @@ final class ClientCommands {
     }
 
     /**
-     * Defines the subcommands for key tracking and blocked clients. The adapter supports neither feature, so the
-     * replies are constant.
+     * Defines the subcommands for key tracking and blocked clients. The adapter does not track keys, so the replies
+     * about tracking are constant.
      */
-    private static void defineTrackingAndBlocking(CommandSpec client) {
+    private void defineTrackingAndBlocking(CommandSpec client) {
         sub(client, "getredir", 2, FLAGS, "6.0.0", "Always returns -1: key tracking is not supported.", "")
                 .does(call -> call.reply(Reply.integer(-1)));
         sub(client, "trackinginfo", 2, FLAGS, "6.2.0", "Reports that key tracking is off.", "")
@@ -118,9 +118,9 @@ final class ClientCommands {
                         -3,
                         ADMIN_FLAGS,
                         "5.0.0",
-                        "Always returns 0: clients never block.",
+                        "Ends the wait of a blocked client.",
                         "client-id [TIMEOUT|ERROR]")
-                .does(ClientCommands::unblock);
+                .does(this::unblock);
     }
 
     private void pause(Call call) {
@@ -149,12 +149,14 @@ final class ClientCommands {
         call.reply(Replies.OK);
     }
 
-    private static void unblock(Call call) {
+    private void unblock(Call call) {
         if (call.size() > 4 || (call.size() == 4 && !call.is(3, "timeout") && !call.is(3, "error"))) {
             throw new CommandException("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
         }
-        call.integer(2);
-        call.reply(Replies.ZERO);
+        Reply error = call.size() == 4 && call.is(3, "error")
+                ? Reply.error("UNBLOCKED client unblocked via CLIENT UNBLOCK")
+                : null;
+        call.reply(server.unblock(call.integer(2), error), Reply::integer);
     }
 
     private static CommandSpec sub(
@@ -206,7 +208,7 @@ final class ClientCommands {
             "TRACKINGINFO",
             "    Reports that key tracking is off.",
             "UNBLOCK <clientid> [TIMEOUT|ERROR]",
-            "    Always returns 0: clients never block.",
+            "    End the wait of a blocked client, as if its timeout had expired or with an error.",
             "PAUSE <timeout> [WRITE|ALL]",
             "    Suspend all, or just write, clients of this node for <timeout> milliseconds.",
             "UNPAUSE",

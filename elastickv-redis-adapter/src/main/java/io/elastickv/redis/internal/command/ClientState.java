@@ -66,6 +66,12 @@ public interface ClientState {
     /** Sets or clears one of the flag letters that {@code CLIENT LIST} shows. */
     void flag(char letter, boolean on);
 
+    /** Records whether a command of the client is waiting for data. May be called from any thread. */
+    void blocked(boolean value);
+
+    /** Returns whether the client has closed its side of the connection. May be called from any thread. */
+    boolean hungUp();
+
     /** Returns the client's address as {@code host:port}. */
     String remoteAddress();
 

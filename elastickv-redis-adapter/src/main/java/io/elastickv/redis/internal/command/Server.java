@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.redis.internal.acl.Users;
+import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collection;
@@ -81,6 +82,16 @@ public interface Server {
      * @param all true to delay all commands, false to delay only writes
      */
     void pause(long millis, boolean all);
+
+    /** Returns the number of clients that wait for data, counting only those with a timeout if requested. */
+    int blockedClients(boolean onlyWithTimeout);
+
+    /**
+     * Ends the wait of a blocked client. The returned future tells whether the client was blocked.
+     *
+     * @param error the reply for the blocked client, or null to reply as if the timeout had expired
+     */
+    CompletableFuture<Boolean> unblock(long clientId, @Nullable Reply error);
 
     /** Ends the current pause, if there is one. */
     void unpause();

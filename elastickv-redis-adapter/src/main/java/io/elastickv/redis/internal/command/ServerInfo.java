@@ -90,11 +90,11 @@ final class ServerInfo {
                         "client_recent_max_output_buffer",
                         0,
                         "blocked_clients",
-                        0,
+                        server.blockedClients(false),
                         "tracking_clients",
                         0,
                         "clients_in_timeout_table",
-                        0);
+                        server.blockedClients(true));
             case "memory" -> memory(text);
             case "persistence" -> persistence(text);
             case "stats" -> stats(text);

@@ -139,23 +139,65 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
                 more = takeCommands(commands);
                 // Commands that complete immediately free up room in the pipeline.
                 commands.drain();
-                more &= received != null && held == null && !commands.closing() && !commands.full();
+                more &= received != null && held == null && !commands.closing() && !isBusy(commands);
             }
         } finally {
             parsing = false;
         }
-        if (commands.closing() || (disconnected && held == null && !commands.full())) {
+        if (commands.closing() || (disconnected && held == null && !isBusy(commands))) {
             releaseReceived();
         }
         if (inputEnded) {
             endAfterReplies(commands);
         } else if (!disconnected) {
-            boolean room = !commands.full() && held == null;
+            boolean room = held == null && (commands.waiting() ? canBufferMore() : !commands.full());
             Objects.requireNonNull(context).channel().config().setAutoRead(room || commands.closing());
             if (commands.full()) {
                 scheduleStallCheck(commands);
             }
         }
+    }
+
+    /** Returns whether the pipeline currently accepts no further command. */
+    private static boolean isBusy(CommandPipeline commands) {
+        return commands.full() || commands.waiting();
+    }
+
+    /**
+     * Returns whether the connection can read on while a command waits for data. Reading is the only way to notice that
+     * the client has disconnected. If too much input has accumulated, reading stops and the connection is closed as
+     * soon as the command actually blocks, so that a client that has left cannot consume an element.
+     */
+    private boolean canBufferMore() {
+        if (received == null || received.readableBytes() <= server.maxUnreadBytes()) {
+            return true;
+        }
+        Session client = Objects.requireNonNull(session);
+        if (client.isBlocked()) {
+            LOG.warn(
+                    "Redis client {} sent more than {} bytes while its blocking command was waiting, so its connection"
+                            + " was closed. Use a separate connection for blocking commands, or increase"
+                            + " maxUnreadBytes.",
+                    client.remoteAddress(),
+                    server.maxUnreadBytes());
+            kill();
+        }
+        return false;
+    }
+
+    /** Records that no more input will arrive, which ends a command that waits for data. */
+    private void hangUp() {
+        if (session != null) {
+            session.hangUp();
+            if (pipeline != null && pipeline.waiting()) {
+                server.blocked().hangUp(session.id());
+            }
+        }
+    }
+
+    @Override
+    public void startedWaiting() {
+        execute(this::parse);
     }
 
     /**
@@ -165,6 +207,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof ChannelInputShutdownEvent) {
             inputEnded = true;
+            hangUp();
             ctx.channel().config().setAutoRead(false); // Otherwise, Netty would read the end of the stream repeatedly.
             if (pipeline != null) {
                 endAfterReplies(pipeline);
@@ -174,13 +217,13 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     }
 
     private void endAfterReplies(CommandPipeline commands) {
-        if (!disconnected && !commands.closing() && held == null && (received == null || !commands.full())) {
+        if (!disconnected && !commands.closing() && held == null && (received == null || !isBusy(commands))) {
             releaseReceived(); // Any unparsed bytes are part of a command that can never be completed.
             commands.closeAfterReplies();
         }
     }
 
-    /** Submits the received commands to the pipeline. Returns true if parsing stopped because the pipeline is full. */
+    /** Submits the received commands to the pipeline. Returns true if parsing stopped because the pipeline is busy. */
     private boolean takeCommands(CommandPipeline commands) {
         ByteBuf in = received;
         if (in == null) {
@@ -188,7 +231,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
         }
         try {
             while (!commands.closing()) {
-                if (commands.full()) {
+                if (isBusy(commands)) {
                     return true;
                 }
                 byte @Nullable [][] request = parser.next(in);
@@ -319,6 +362,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
         disconnected = true;
+        hangUp();
         if (session != null) {
             server.remove(session);
         }

@@ -1,6 +1,8 @@
 package io.elastickv.redis.internal.server;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.redis.internal.blocking.BlockedClients;
+import io.elastickv.redis.internal.blocking.BlockingCall;
 import io.elastickv.redis.internal.command.Ascii;
 import io.elastickv.redis.internal.command.ClientState;
 import io.elastickv.redis.internal.command.CommandException;
@@ -81,6 +83,9 @@ final class CommandPipeline {
     private final ArrayDeque<PendingCall> ready = new ArrayDeque<>();
     private final AtomicReference<@Nullable PendingCall> ended = new AtomicReference<>();
     private @Nullable PendingCall barrier;
+    /** The unfinished command that may wait for data, such as {@code BLPOP}, or null if there is none. */
+    private @Nullable PendingCall waiting;
+
     private int unfinished;
     /**
      * The memory, in bytes, occupied by commands that have not completed and by replies that have not been written yet.
@@ -129,6 +134,11 @@ final class CommandPipeline {
         return unfinished >= maxCalls
                 || heldBytes > (client.authenticated() ? maxBytes : OutputLimits.UNAUTHENTICATED_HELD_BYTES)
                 || (unfinished > 0 && unfinished * expectedReplyBytes > maxBytes);
+    }
+
+    /** Returns whether a command that may wait for data is unfinished. No further command may be submitted then. */
+    boolean waiting() {
+        return waiting != null;
     }
 
     /** Returns whether the connection is closing and accepts no more commands. */
@@ -217,6 +227,9 @@ final class CommandPipeline {
         Handler handler = spec.handler(call);
         CommandSpec.Order order = spec.order();
         call.handler = handler;
+        if (BlockingCall.mayWait(call, spec)) {
+            waiting = call;
+        }
         if (handler instanceof Exec exec) {
             call.keys = exec.keys();
             call.hold(exec.bytes());
@@ -360,6 +373,14 @@ final class CommandPipeline {
         call.replyBytes = CALL_BYTES + weight;
         expectedReplyBytes = Math.max(weight, expectedReplyBytes - (expectedReplyBytes >> 4));
         count(call, reply);
+        if (waiting == call) {
+            waiting = null;
+            if (BlockedClients.ABANDONED.equals(reply)) {
+                // As in Redis, the commands that follow an abandoned command are never executed.
+                closing = true;
+                call.closeAfter = true;
+            }
+        }
         if (barrier == call) {
             barrier = null;
         }

@@ -3,13 +3,17 @@ package io.elastickv.redis.internal.server;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.redis.internal.acl.Users;
+import io.elastickv.redis.internal.blocking.BlockedClients;
+import io.elastickv.redis.internal.blocking.BlockingCall;
 import io.elastickv.redis.internal.command.ClientState;
 import io.elastickv.redis.internal.command.CommandRunner;
 import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Commands;
 import io.elastickv.redis.internal.command.Server;
 import io.elastickv.redis.internal.command.Statistics;
+import io.elastickv.redis.internal.resp.Reply;
 import io.elastickv.redis.internal.resp.RequestParser;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -97,6 +101,7 @@ public final class RedisServer implements Server, AutoCloseable {
     private final ShortLivedThreads shortLivedThreads;
     private final EventLoopGroup loops;
     private final Pause pause;
+    private final BlockedClients blocked;
     private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
     private final Channel listener;
     private final InetSocketAddress address;
@@ -121,6 +126,9 @@ public final class RedisServer implements Server, AutoCloseable {
         this.shortLivedThreads = new ShortLivedThreads(threads);
         this.loops = shortLivedThreads.call(() -> new NioEventLoopGroup(config.threads(), threads));
         this.pause = new Pause(loops);
+        this.blocked = new BlockedClients(
+                loops.next(), (key, version) -> NodeInternals.of(node).awaitChange(key, version));
+        table.blockingHandler(call -> BlockingCall.start(call, table.resolve(call.arguments()), blocked));
         this.listener = shortLivedThreads.call(this::bind);
         this.address = (InetSocketAddress) listener.localAddress();
         this.advertisedHost = AdvertisedHost.choose(config.advertisedHost(), address, node);
@@ -194,6 +202,8 @@ public final class RedisServer implements Server, AutoCloseable {
         }
         shortLivedThreads.call(() -> {
             listener.close().awaitUninterruptibly();
+            // A pop that is in flight gets a short time to finish, so that its element still reaches the client.
+            blocked.close(Duration.ofSeconds(2)).join();
             channels.close().awaitUninterruptibly();
             return loops.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly();
         });
@@ -213,6 +223,20 @@ public final class RedisServer implements Server, AutoCloseable {
         if (clients.remove(client.id()) != null) {
             clientCount.decrementAndGet();
         }
+    }
+
+    BlockedClients blocked() {
+        return blocked;
+    }
+
+    @Override
+    public int blockedClients(boolean onlyWithTimeout) {
+        return onlyWithTimeout ? blocked.countWithTimeout() : blocked.count();
+    }
+
+    @Override
+    public CompletableFuture<Boolean> unblock(long clientId, @Nullable Reply error) {
+        return blocked.unblock(clientId, error);
     }
 
     long nextClientId() {

@@ -30,6 +30,9 @@ final class Session implements ClientState {
         /** Notifies the connection that the client has authenticated, or that it must authenticate again. */
         void authenticated(boolean value);
 
+        /** Notifies the connection that its command has started to wait for data. May be called from any thread. */
+        void startedWaiting();
+
         /** Returns the number of commands in flight. */
         int unfinished();
     }
@@ -50,6 +53,8 @@ final class Session implements ClientState {
     private volatile long lastNanos = createdNanos;
     private volatile String lastCommand = "NULL";
     private volatile String flags = "";
+    private volatile boolean blocked;
+    private volatile boolean hungUp;
     private final Multi multi = new Multi();
     private ReplyMode replies = ReplyMode.ON;
     private boolean skipping;
@@ -180,6 +185,27 @@ final class Session implements ClientState {
     }
 
     @Override
+    public void blocked(boolean value) {
+        blocked = value;
+        if (value) {
+            control.startedWaiting();
+        }
+    }
+
+    boolean isBlocked() {
+        return blocked;
+    }
+
+    void hangUp() {
+        hungUp = true;
+    }
+
+    @Override
+    public boolean hungUp() {
+        return hungUp;
+    }
+
+    @Override
     public String remoteAddress() {
         return text(remote);
     }
@@ -230,7 +256,7 @@ final class Session implements ClientState {
         long now = System.nanoTime();
         User user = user();
         int queued = multi.size();
-        String letters = queued < 0 ? flags : "x" + flags;
+        String letters = (queued < 0 ? "" : "x") + (blocked ? "b" : "") + flags;
         return "id=" + id + " addr=" + remoteAddress() + " laddr=" + localAddress() + " fd=" + (id + 7) + " name="
                 + name
                 + " age=" + (now - createdNanos) / 1_000_000_000L + " idle=" + (now - lastNanos) / 1_000_000_000L

@@ -1,0 +1,343 @@
+package io.elastickv.redis.internal.blocking;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.redis.internal.command.Failures;
+import io.elastickv.redis.internal.resp.Replies;
+import io.elastickv.redis.internal.resp.Reply;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the blocking commands of one adapter waiting until their keys have data. Thread-safe.
+ *
+ * <p>A command first makes one attempt at the leader. An attempt that finds no data returns the versions of the keys,
+ * and the command joins one {@link WaitLine} for each key. A line sleeps until its key has a different version, so a
+ * write between the attempt and the start of the sleep is not missed.
+ *
+ * <p>When a line wakes up, only its first command makes a new attempt. If the attempt succeeds, the next command
+ * follows. The first attempt that finds no data puts the line back to sleep. Pushing one element therefore causes at
+ * most two attempts on a node, regardless of the number of waiting clients.
+ *
+ * <p>All state is confined to the single thread of the executor.
+ */
+public final class BlockedClients {
+
+    /** The source of notifications about changed keys. */
+    @FunctionalInterface
+    public interface Changes {
+        /** Returns a future that completes when the key's version differs from the given one. 0 means no key. */
+        CompletableFuture<Void> await(Bytes key, long version);
+    }
+
+    /** The result of a command whose client has left. Nothing is sent, and the connection must be closed. */
+    public static final Reply ABANDONED = Replies.NONE;
+
+    private static final Logger LOG = LoggerFactory.getLogger(BlockedClients.class);
+    private static final long FIRST_PAUSE_MILLIS = 25;
+    private static final int MAX_PAUSE_DOUBLINGS = 5;
+
+    private final ScheduledExecutorService executor;
+    private final Changes changes;
+    private final Map<Long, Waiter> byClient = new HashMap<>();
+    private final Map<WaitLine.Id, WaitLine> lines = new HashMap<>();
+    private final AtomicInteger blocked = new AtomicInteger();
+    private final AtomicInteger blockedWithTimeout = new AtomicInteger();
+    private long arrivals;
+    private boolean closed;
+
+    /** Creates an instance that keeps its state on {@code executor}, which must have a single thread. */
+    public BlockedClients(ScheduledExecutorService executor, Changes changes) {
+        this.executor = executor;
+        this.changes = changes;
+    }
+
+    /** Returns the number of clients that are waiting. */
+    public int count() {
+        return blocked.get();
+    }
+
+    /** Returns the number of clients that are waiting with a timeout. */
+    public int countWithTimeout() {
+        return blockedWithTimeout.get();
+    }
+
+    /** Runs a command, and repeats the command after changes of its keys until it has a reply. */
+    public void submit(BlockingRequest request) {
+        execute(() -> admit(new Waiter(request, arrivals++)));
+    }
+
+    /** Abandons the waiting command of a client that has closed its side of the connection, if there is one. */
+    public void hangUp(long clientId) {
+        execute(() -> {
+            Waiter waiter = byClient.get(clientId);
+            if (waiter != null) {
+                end(waiter, ABANDONED);
+            }
+        });
+    }
+
+    /**
+     * Ends the wait of a client, for {@code CLIENT UNBLOCK}.
+     *
+     * @param error the reply for the client, or null to reply as if the timeout had expired
+     * @return a future that tells whether the client was waiting and was ended by this call
+     */
+    public CompletableFuture<Boolean> unblock(long clientId, @Nullable Reply error) {
+        return onExecutor(() -> {
+            Waiter waiter = byClient.get(clientId);
+            if (waiter == null || waiter.onTimeout == null || waiter.ending != null) {
+                return CompletableFuture.completedFuture(false);
+            }
+            Reply reply = error != null ? error : waiter.onTimeout;
+            end(waiter, reply);
+            return waiter.outcome.thenApply(reply::equals);
+        });
+    }
+
+    /**
+     * Abandons all waiting commands. The returned future completes when the attempts in flight have ended, so that the
+     * elements that they removed can still be sent to the clients, or at the latest after {@code patience}.
+     */
+    public CompletableFuture<Void> close(Duration patience) {
+        return onExecutor(() -> {
+            closed = true;
+            List<Waiter> all = new ArrayList<>(byClient.values());
+            all.forEach(waiter -> end(waiter, ABANDONED));
+            CompletableFuture<Void> idle = CompletableFuture.allOf(
+                    all.stream().map(waiter -> waiter.outcome).toArray(CompletableFuture<?>[]::new));
+            Future<?> timer = executor.schedule(() -> idle.complete(null), patience.toNanos(), TimeUnit.NANOSECONDS);
+            return idle.thenRun(() -> timer.cancel(false));
+        });
+    }
+
+    private void admit(Waiter waiter) {
+        BlockingRequest request = waiter.request;
+        byClient.put(request.clientId(), waiter);
+        if (closed) {
+            finish(waiter, ABANDONED);
+            return;
+        }
+        for (Bytes key : request.keys()) {
+            WaitLine line = lines.get(new WaitLine.Id(key, request.demand()));
+            if (line != null && line.isAwake()) {
+                line.newcomers.add(waiter);
+                return;
+            }
+        }
+        attempt(waiter, null);
+    }
+
+    /** Runs the command once. {@code woken} is the line whose turn it is, or null for the first attempt. */
+    private void attempt(Waiter waiter, @Nullable WaitLine woken) {
+        waiter.attempting = true;
+        whenDone(
+                () -> waiter.request.attempt(waiter.retryArguments, woken == null ? null : woken.id.key()),
+                (reply, failure) -> {
+                    waiter.attempting = false;
+                    if (failure != null) {
+                        failed(waiter, woken, failure);
+                    } else if (reply instanceof Reply.Blocked empty) {
+                        foundNothing(waiter, woken, empty);
+                    } else {
+                        finish(waiter, Objects.requireNonNull(reply));
+                    }
+                });
+    }
+
+    private void foundNothing(Waiter waiter, @Nullable WaitLine woken, Reply.Blocked result) {
+        if (result.retryArguments() != null) {
+            waiter.retryArguments = result.retryArguments();
+        }
+        if (woken == null) {
+            block(waiter, result);
+        } else {
+            woken.failures = 0;
+            sleep(woken, result.versions()[result.keys().indexOf(woken.id.key())]);
+        }
+        continueOrEnd(waiter);
+    }
+
+    private void block(Waiter waiter, Reply.Blocked result) {
+        waiter.onTimeout = result.onTimeout();
+        for (int i = 0; i < result.keys().size(); i++) {
+            WaitLine.Id id = new WaitLine.Id(result.keys().get(i), waiter.request.demand());
+            WaitLine line = lines.get(id);
+            // An existing line needs no update. Either the line is awake, or the line sleeps on a version that had no
+            // data and wakes up as soon as the key has any other version.
+            if (line == null) {
+                line = new WaitLine(id);
+                lines.put(id, line);
+                sleep(line, result.versions()[i]);
+            }
+            if (line.waiters.add(waiter)) {
+                waiter.lines.add(line);
+            }
+        }
+        if (result.timeoutMillis() > 0) {
+            waiter.timer = executor.schedule(
+                    () -> end(waiter, result.onTimeout()), result.timeoutMillis(), TimeUnit.MILLISECONDS);
+            blockedWithTimeout.incrementAndGet();
+        }
+        waiter.request.blocked(true);
+        blocked.incrementAndGet();
+    }
+
+    /**
+     * Handles an attempt that the store could not run. A command that is already waiting continues to wait if the
+     * attempt certainly had no effect. Any other failure goes to the client, because an element may have been removed.
+     */
+    private void failed(Waiter waiter, @Nullable WaitLine woken, Throwable failure) {
+        Throwable cause = failure;
+        while (cause instanceof CompletionException && cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        if (woken != null) {
+            pause(woken);
+        }
+        if (woken != null && (cause instanceof UnavailableException || cause instanceof OverloadedException)) {
+            continueOrEnd(waiter);
+        } else {
+            finish(waiter, Failures.replyTo(cause));
+        }
+    }
+
+    private void continueOrEnd(Waiter waiter) {
+        if (waiter.ending != null) {
+            finish(waiter, waiter.ending);
+        } else if (waiter.request.hungUp()) {
+            finish(waiter, ABANDONED);
+        } else {
+            List.copyOf(waiter.lines).forEach(this::serve);
+        }
+    }
+
+    /** Puts a line to sleep until the line's key no longer has the given version. */
+    private void sleep(WaitLine line, long version) {
+        line.cancelWakeUp();
+        CompletableFuture<Void> change = start(() -> changes.await(line.id.key(), version));
+        line.wakeUp = change;
+        whenDone(() -> change, (unused, failure) -> {
+            if (line.wakeUp != change) {
+                return;
+            }
+            if (failure != null) {
+                pause(line);
+            } else {
+                wake(line);
+            }
+        });
+        admitNewcomers(line);
+    }
+
+    /** Puts a line to sleep for a short time after a failure of the store. */
+    private void pause(WaitLine line) {
+        line.cancelWakeUp();
+        long millis = FIRST_PAUSE_MILLIS << line.failures;
+        line.failures = Math.min(line.failures + 1, MAX_PAUSE_DOUBLINGS);
+        line.wakeUp = executor.schedule(() -> wake(line), millis, TimeUnit.MILLISECONDS);
+        admitNewcomers(line);
+    }
+
+    private void wake(WaitLine line) {
+        line.wakeUp = null;
+        serve(line);
+    }
+
+    /** Starts an attempt for the first command of a line that is awake, and removes a line that has become empty. */
+    private void serve(WaitLine line) {
+        if (line.waiters.isEmpty()) {
+            line.cancelWakeUp();
+            lines.remove(line.id, line);
+            admitNewcomers(line);
+            return;
+        }
+        Waiter first = line.waiters.first();
+        // If the first command is busy with another key, the end of that attempt calls this method again. If its client
+        // has hung up, a call of hangUp is pending, which removes the command and calls this method again.
+        if (line.isAwake() && !first.attempting && !closed && !first.request.hungUp()) {
+            attempt(first, line);
+        }
+    }
+
+    private void admitNewcomers(WaitLine line) {
+        List<Waiter> newcomers = List.copyOf(line.newcomers);
+        line.newcomers.clear();
+        for (Waiter newcomer : newcomers) {
+            if (!newcomer.outcome.isDone() && !closed) {
+                attempt(newcomer, null);
+            }
+        }
+    }
+
+    /** Ends a command with the given reply, unless an attempt that is in flight returns data. */
+    private void end(Waiter waiter, Reply reply) {
+        if (!waiter.attempting) {
+            finish(waiter, reply);
+        } else if (waiter.ending == null) {
+            waiter.ending = reply;
+        }
+    }
+
+    private void finish(Waiter waiter, Reply reply) {
+        if (!byClient.remove(waiter.request.clientId(), waiter)) {
+            return;
+        }
+        if (waiter.timer != null) {
+            waiter.timer.cancel(false);
+            blockedWithTimeout.decrementAndGet();
+        }
+        if (waiter.onTimeout != null) {
+            waiter.request.blocked(false);
+            blocked.decrementAndGet();
+        }
+        waiter.request.reply(reply);
+        waiter.outcome.complete(reply);
+        waiter.lines.forEach(line -> line.waiters.remove(waiter));
+        waiter.lines.forEach(this::serve);
+    }
+
+    /** Starts an operation, and passes its result or its failure to {@code callback} on the executor. */
+    private <T> void whenDone(
+            Supplier<CompletableFuture<T>> operation, BiConsumer<@Nullable T, @Nullable Throwable> callback) {
+        CompletableFuture<T> unused =
+                start(operation).whenComplete((value, failure) -> execute(() -> callback.accept(value, failure)));
+    }
+
+    private static <T> CompletableFuture<T> start(Supplier<CompletableFuture<T>> operation) {
+        try {
+            return operation.get();
+        } catch (RuntimeException failure) {
+            return CompletableFuture.failedFuture(failure);
+        }
+    }
+
+    private <T> CompletableFuture<T> onExecutor(Supplier<CompletableFuture<T>> operation) {
+        return CompletableFuture.completedFuture(operation).thenComposeAsync(Supplier::get, this::execute);
+    }
+
+    private void execute(Runnable task) {
+        try {
+            executor.execute(task);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("Ignored an event for a blocked Redis client, because the Redis adapter is closed");
+        }
+    }
+}

@@ -1,0 +1,124 @@
+package io.elastickv.redis.internal.blocking;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.redis.internal.command.Ascii;
+import io.elastickv.redis.internal.command.Call;
+import io.elastickv.redis.internal.command.CommandSpec;
+import io.elastickv.redis.internal.command.Databases;
+import io.elastickv.redis.internal.resp.Reply;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Presents a client's call of a command with the flag {@code blocking} as a {@link BlockingRequest}. */
+public final class BlockingCall implements BlockingRequest {
+
+    private final Call call;
+    private final List<Bytes> keys;
+    private final String demand;
+
+    private BlockingCall(Call call, CommandSpec spec) {
+        this.call = call;
+        this.keys = List.of(spec.keysOf(call));
+        this.demand = demandOf(call, spec);
+    }
+
+    /** Starts a call, which gets its reply when there is data or when its wait ends. */
+    public static void start(Call call, CommandSpec spec, BlockedClients clients) {
+        if (mayWait(call, spec)) {
+            clients.submit(new BlockingCall(call, spec));
+        } else {
+            call.runAtLeader();
+        }
+    }
+
+    /** Returns whether a call may wait. The stream commands wait only if they have the option {@code BLOCK}. */
+    public static boolean mayWait(Call call, CommandSpec spec) {
+        return spec.flags().contains("blocking") && (!isStream(spec) || hasWord(call, "block", 1));
+    }
+
+    private static boolean isStream(CommandSpec spec) {
+        return spec.group().equals("stream");
+    }
+
+    /**
+     * Returns the {@linkplain #demand() demand} of a call. All pops of one type compete for the same elements, and so
+     * do the consumers of one stream group. Each {@code XREAD} has its own position in the stream.
+     */
+    private static String demandOf(Call call, CommandSpec spec) {
+        if (!isStream(spec)) {
+            return spec.group();
+        }
+        if (call.is(0, "xreadgroup") && call.is(1, "group") && !hasWord(call, "group", 4)) {
+            return "group " + new String(call.raw(2), StandardCharsets.ISO_8859_1);
+        }
+        return "client " + call.client().id();
+    }
+
+    private static boolean hasWord(Call call, String word, int from) {
+        for (int i = from; i < call.size(); i++) {
+            if (call.is(i, word)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public long clientId() {
+        return call.client().id();
+    }
+
+    @Override
+    public List<Bytes> keys() {
+        return keys;
+    }
+
+    @Override
+    public String demand() {
+        return demand;
+    }
+
+    @Override
+    public CompletableFuture<Reply> attempt(byte @Nullable [][] arguments, @Nullable Bytes wokenBy) {
+        if (arguments != null) {
+            return call.attempt(arguments, wokenBy);
+        }
+        return call.attempt(wokenBy == null ? call.arguments() : withOnlyKey(Databases.nameOf(wokenBy)), wokenBy);
+    }
+
+    /**
+     * Returns the arguments of a pop from several keys, reduced to one key. A pop that has waited looks only at the key
+     * that has changed, and leaving out the other keys keeps the transaction within one slot.
+     */
+    private byte[][] withOnlyKey(byte[] name) {
+        byte[][] all = call.arguments();
+        return switch (Ascii.lower(all[0])) {
+            case "blpop", "brpop", "bzpopmin", "bzpopmax" -> new byte[][] {all[0], name, all[all.length - 1]};
+            case "blmpop", "bzmpop" -> {
+                List<byte[]> reduced = new ArrayList<>(List.of(all[0], all[1], new byte[] {'1'}, name));
+                reduced.addAll(Arrays.asList(all).subList(3 + call.int32(2), all.length));
+                yield reduced.toArray(byte[][]::new);
+            }
+            default -> all;
+        };
+    }
+
+    @Override
+    public boolean hungUp() {
+        return call.client().hungUp();
+    }
+
+    @Override
+    public void blocked(boolean value) {
+        call.client().blocked(value);
+    }
+
+    @Override
+    public void reply(Reply reply) {
+        call.reply(reply);
+    }
+}

@@ -1,0 +1,51 @@
+package io.elastickv.redis.internal.blocking;
+
+import io.elastickv.api.Bytes;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The commands that wait for the same kind of data in one key, in order of arrival. A line is either asleep or awake. A
+ * sleeping line waits for the key to change. In a line that is awake, the first command attempts to get data.
+ */
+final class WaitLine {
+
+    /** Identifies a line by the store key and by the {@linkplain BlockingRequest#demand() demand} of its commands. */
+    record Id(Bytes key, String demand) {}
+
+    final Id id;
+    final NavigableSet<Waiter> waiters = new TreeSet<>(Comparator.comparingLong(waiter -> waiter.arrival));
+    /**
+     * The commands that arrived while the line was awake. Their first attempt is delayed, so that they do not take the
+     * elements that are meant for the commands in the line.
+     */
+    final List<Waiter> newcomers = new ArrayList<>();
+
+    /** The key change or the timer that will wake the line, or null if the line is awake. */
+    @Nullable
+    Future<?> wakeUp;
+
+    /** The number of consecutive failures of the store, which determines the pause before the next attempt. */
+    int failures;
+
+    WaitLine(Id id) {
+        this.id = id;
+    }
+
+    boolean isAwake() {
+        return wakeUp == null;
+    }
+
+    void cancelWakeUp() {
+        Future<?> pending = wakeUp;
+        wakeUp = null;
+        if (pending != null) {
+            pending.cancel(false);
+        }
+    }
+}
