@@ -1,5 +1,10 @@
 package io.elastickv.redis.internal.command;
 
+import io.elastickv.redis.internal.data.BitCommands;
+import io.elastickv.redis.internal.data.HashCommands;
+import io.elastickv.redis.internal.data.SetCommands;
+import io.elastickv.redis.internal.stream.StreamCommands;
+
 /** Builds the table of all commands. */
 public final class Commands {
 
@@ -14,6 +19,10 @@ public final class Commands {
         new RangeCommands().define(table);
         new NumberCommands().define(table);
         LcsCommand.define(table);
+        BitCommands.define(table);
+        HashCommands.define(table);
+        SetCommands.define(table);
+        StreamCommands.define(table);
         new KeyCommands().define(table);
         new ExpiryCommands(server.clock()).define(table);
         new TransactionCommands(server).define(table);

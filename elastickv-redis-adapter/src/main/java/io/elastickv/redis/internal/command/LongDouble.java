@@ -110,6 +110,11 @@ public final class LongDouble {
         return power.intValue();
     }
 
+    /** Returns whether this number is positive or negative infinity. */
+    public boolean isInfinite() {
+        return infinite;
+    }
+
     /** Computes the exact sum and then rounds it. */
     public LongDouble plus(LongDouble other) {
         if (infinite || other.infinite) {

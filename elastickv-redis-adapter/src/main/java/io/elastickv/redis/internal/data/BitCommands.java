@@ -1,0 +1,230 @@
+package io.elastickv.redis.internal.data;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Expiry;
+import io.elastickv.api.Limits;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.redis.internal.command.Ascii;
+import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.CommandSpec;
+import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Invocation;
+import io.elastickv.redis.internal.resp.Replies;
+import io.elastickv.redis.internal.resp.Reply;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.IntBinaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Implements the commands that treat a string as an array of bits. */
+public final class BitCommands {
+
+    /** Redis accepts offsets within a string of 512 MiB. Reads may use all of them, although values are smaller. */
+    private static final long OFFSET_LIMIT = 1L << 32;
+
+    private static final String BAD_OFFSET = "ERR bit offset is not an integer or out of range";
+    private static final String BAD_BIT = "ERR bit is not an integer or out of range";
+    private static final byte[] NOTHING = new byte[0];
+
+    /** The bits from position {@code from}, inclusive, to position {@code to}, exclusive. */
+    private record Range(long from, long to) {
+
+        /** Converts inclusive indexes, which count from the end if negative. A unit has {@code unitBits} bits. */
+        static Range of(byte[] value, long start, long end, int unitBits) {
+            long units = 8L * value.length / unitBits;
+            long first = Math.max(0, start < 0 ? units + start : start);
+            long last = Math.min(units - 1, Math.max(0, end < 0 ? units + end : end));
+            return first > last ? new Range(0, 0) : new Range(first * unitBits, (last + 1) * unitBits);
+        }
+    }
+
+    private BitCommands() {}
+
+    /** Adds the commands to the table. */
+    public static void define(CommandTable table) {
+        Family bitmap = new Family(table, "bitmap");
+        String field = "GET encoding offset";
+        List<CommandSpec> commands = List.of(
+                bitmap.add("setbit", 4, "2.2.0", "write denyoom", "RW access update")
+                        .doc("Sets a bit of a string and returns the old bit.", "key offset value")
+                        .runs(BitCommands::set),
+                bitmap.add("getbit", 3, "2.2.0", "readonly fast", "RO access")
+                        .doc("Returns a bit of a string.", "key offset")
+                        .runs(in -> {
+                            long offset = offset(in.raw(2), 1);
+                            return Reply.integer(Bits.get(valueOrEmpty(in, 1), offset));
+                        }),
+                bitmap.add("bitcount", -2, "2.6.0", "readonly", "RO access")
+                        .doc("Counts the bits of a string that are 1.", "key [start end [BYTE|BIT]]")
+                        .runs(BitCommands::count),
+                bitmap.add("bitpos", -3, "2.8.7", "readonly", "RO access")
+                        .doc("Finds the first bit of a string that is 0 or 1.", "key bit [start [end [BYTE|BIT]]]")
+                        .runs(BitCommands::position),
+                bitmap.add("bitop", -4, "2.6.0", "write denyoom")
+                        .key(2, 0, 1, "OW update")
+                        .key(3, -1, 1, "RO access")
+                        .doc(
+                                "Stores the bitwise AND, OR, XOR or NOT of strings.",
+                                "operation destination key [key ...]")
+                        .runs(BitCommands::combine),
+                bitmap.add("bitfield", -2, "3.2.0", "write denyoom")
+                        .key(1, 0, 1, "RW access update variable_flags", "Only SET and INCRBY change the key.")
+                        .doc(
+                                "Reads, sets and increments integers that are packed into a string.",
+                                "key [" + field + "] [OVERFLOW (WRAP|SAT|FAIL)] [SET encoding offset value]"
+                                        + " [INCRBY encoding offset increment]")
+                        .runs(in -> BitFields.run(in, false)),
+                bitmap.add("bitfield_ro", -2, "6.0.0", "readonly fast", "RO access")
+                        .doc("Reads integers that are packed into a string.", "key [" + field + "]")
+                        .runs(in -> BitFields.run(in, true)));
+        commands.forEach(command -> command.complexity("O(N) where N is the length of the value."));
+    }
+
+    /** Parses an offset that counts units of {@code unitBits} bits, and returns the offset in bits. */
+    static long offset(byte[] text, int unitBits) {
+        long[] units = new long[1];
+        if (!Ascii.parseLong(text, units) || units[0] < 0 || units[0] > (OFFSET_LIMIT - 1) / unitBits) {
+            throw new CommandException(BAD_OFFSET);
+        }
+        return units[0] * unitBits;
+    }
+
+    private static byte @Nullable [] value(Invocation in, int keyIndex) {
+        Bytes value = in.keyspace().getString(in.key(keyIndex));
+        return value == null ? null : UnsafeBytes.array(value);
+    }
+
+    /** Returns the string of a key, which the caller must not modify. */
+    static byte[] valueOrEmpty(Invocation in, int keyIndex) {
+        byte[] value = value(in, keyIndex);
+        return value == null ? NOTHING : value;
+    }
+
+    /** Returns a copy of a value that is extended with zeros, if necessary, to have at least {@code bits} bits. */
+    static byte[] copyWithRoom(byte[] value, long bits) {
+        long length = (bits + 7) / 8;
+        if (length > Limits.MAX_VALUE_BYTES) {
+            throw new CommandException(BAD_OFFSET + ": a string has at most " + 8L * Limits.MAX_VALUE_BYTES
+                    + " bits, so divide a larger bitmap among several keys");
+        }
+        return Arrays.copyOf(value, Math.max(value.length, (int) length));
+    }
+
+    /** Stores a changed value in the command's first key, and keeps the key's expiry. */
+    static void update(Invocation in, byte[] value) {
+        in.keyspace().putString(in.key(1), UnsafeBytes.wrap(value), Expiry.keep());
+        in.event('$', "setbit", in.key(1));
+    }
+
+    private static Reply set(Invocation in) {
+        long offset = offset(in.raw(2), 1);
+        long bit = in.integer(3, BAD_BIT);
+        if (bit != 0 && bit != 1) {
+            throw new CommandException(BAD_BIT);
+        }
+        byte[] old = valueOrEmpty(in, 1);
+        int oldBit = Bits.get(old, offset);
+        if (oldBit != bit || offset >= 8L * old.length) {
+            byte[] value = copyWithRoom(old, offset + 1);
+            Bits.write(value, offset, 1, bit);
+            update(in, value);
+        }
+        return Reply.integer(oldBit);
+    }
+
+    /** Parses the optional argument {@code BYTE} or {@code BIT}, and returns the number of bits in that unit. */
+    private static int unitBits(Invocation in, int index) {
+        if (index >= in.size() || in.is(index, "byte")) {
+            return Byte.SIZE;
+        }
+        if (in.is(index, "bit")) {
+            return 1;
+        }
+        throw CommandException.syntax();
+    }
+
+    private static Reply count(Invocation in) {
+        byte[] value = value(in, 1);
+        if (value == null) {
+            return Replies.ZERO;
+        }
+        if (in.size() == 3 || in.size() > 5) {
+            throw CommandException.syntax();
+        }
+        long start = in.size() > 2 ? in.integer(2) : 0;
+        long end = in.size() > 2 ? in.integer(3) : -1;
+        if (end < start && start < 0) {
+            return Replies.ZERO;
+        }
+        Range range = Range.of(value, start, end, unitBits(in, 4));
+        return Reply.integer(Bits.count(value, range.from(), range.to()));
+    }
+
+    private static Reply position(Invocation in) {
+        long bit = in.integer(2);
+        if (bit != 0 && bit != 1) {
+            throw new CommandException("ERR The bit argument must be 1 or 0.");
+        }
+        byte[] value = value(in, 1);
+        if (value == null) {
+            return Reply.integer(bit == 0 ? 0 : -1);
+        }
+        if (in.size() > 6) {
+            throw CommandException.syntax();
+        }
+        long start = in.size() > 3 ? in.integer(3) : 0;
+        int unitBits = unitBits(in, 5);
+        boolean hasEnd = in.size() > 4;
+        Range range = Range.of(value, start, hasEnd ? in.integer(4) : -1, unitBits);
+        long found = Bits.find(value, (int) bit, range.from(), range.to());
+        // If the client gives no end, the string counts as followed by zeros.
+        boolean inPadding = found < 0 && bit == 0 && !hasEnd && range.from() < range.to();
+        return Reply.integer(inPadding ? range.to() : found);
+    }
+
+    private static IntBinaryOperator operator(Invocation in) {
+        return switch (Ascii.lower(in.raw(1))) {
+            case "and" -> (left, right) -> left & right;
+            case "or" -> (left, right) -> left | right;
+            case "xor" -> (left, right) -> left ^ right;
+            default -> throw CommandException.syntax();
+        };
+    }
+
+    private static Reply combine(Invocation in) {
+        byte[] result = in.is(1, "not") ? invert(in) : fold(in, operator(in));
+        Bytes destination = in.key(2);
+        if (result.length > 0) {
+            in.keyspace().putString(destination, UnsafeBytes.wrap(result), Expiry.never());
+            in.event('$', "set", destination);
+        } else if (in.keyspace().delete(destination)) {
+            in.event('g', "del", destination);
+        }
+        return Reply.integer(result.length);
+    }
+
+    private static byte[] invert(Invocation in) {
+        if (in.size() != 4) {
+            throw new CommandException("ERR BITOP NOT must be called with a single source key.");
+        }
+        byte[] result = valueOrEmpty(in, 3).clone();
+        for (int i = 0; i < result.length; i++) {
+            result[i] = (byte) ~result[i];
+        }
+        return result;
+    }
+
+    private static byte[] fold(Invocation in, IntBinaryOperator operator) {
+        byte[] result = valueOrEmpty(in, 3).clone();
+        for (int source = 4; source < in.size(); source++) {
+            byte[] operand = valueOrEmpty(in, source);
+            if (operand.length > result.length) {
+                result = Arrays.copyOf(result, operand.length);
+            }
+            for (int i = 0; i < result.length; i++) {
+                result[i] = (byte) operator.applyAsInt(result[i], i < operand.length ? operand[i] : 0);
+            }
+        }
+        return result;
+    }
+}

@@ -1,0 +1,65 @@
+package io.elastickv.redis.internal.data;
+
+import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.Invocation;
+import io.elastickv.redis.internal.glob.Glob;
+import io.elastickv.redis.internal.resp.Reply;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The options of {@code HSCAN}, {@code SSCAN} and {@code ZSCAN}. Redis checks the cursor first, then the key, and then
+ * the options, so the cursor is parsed separately.
+ *
+ * @param count the approximate number of elements to visit
+ * @param pattern the pattern that the returned elements must match, or null to return all elements
+ */
+record ElementScan(int count, @Nullable Glob pattern) {
+
+    /** The reply for a key that does not exist. */
+    static final Reply EMPTY = reply(0, List.of());
+
+    private static final int DEFAULT_COUNT = 10;
+    /** {@code COUNT} is only a hint, so a greater value is reduced to this limit. */
+    private static final int MAX_COUNT = 100_000;
+
+    /** Parses the cursor, which is the argument after the key. Like Redis, accepts a sign and the empty string. */
+    static long cursor(Invocation in) {
+        String text = in.text(2);
+        try {
+            if (text.startsWith("-") && !text.startsWith("-+")) {
+                return -Long.parseUnsignedLong(text.substring(1));
+            }
+            return text.isEmpty() ? 0 : Long.parseUnsignedLong(text);
+        } catch (NumberFormatException notANumber) {
+            throw new CommandException("ERR invalid cursor");
+        }
+    }
+
+    static ElementScan parse(Invocation in) {
+        long count = DEFAULT_COUNT;
+        Glob pattern = null;
+        for (int i = 3; i < in.size(); i += 2) {
+            boolean hasValue = i + 1 < in.size();
+            if (hasValue && in.is(i, "match")) {
+                pattern = in.is(i + 1, "*") ? null : Glob.of(in.raw(i + 1), false);
+            } else if (hasValue && in.is(i, "count")) {
+                count = in.integer(i + 1);
+                if (count < 1) {
+                    throw CommandException.syntax();
+                }
+            } else {
+                throw CommandException.syntax();
+            }
+        }
+        return new ElementScan((int) Math.min(count, MAX_COUNT), pattern);
+    }
+
+    boolean matches(byte[] element) {
+        return pattern == null || pattern.matches(element);
+    }
+
+    static Reply reply(long nextCursor, List<Reply> items) {
+        return Reply.array(Reply.bulk(Long.toUnsignedString(nextCursor)), Reply.array(items));
+    }
+}

@@ -1,0 +1,56 @@
+package io.elastickv.redis.internal.data;
+
+import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.resp.Replies;
+import io.elastickv.redis.internal.resp.Reply;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+/** Counts the memory of a reply while the reply is built, so that a large collection cannot exhaust the heap. */
+public final class ReplyBudget {
+
+    /** The weight of the smallest reply. */
+    private static final long MIN_ITEM_BYTES = Replies.NULL.weight();
+
+    private long bytes;
+
+    /** Refuses a reply of {@code items} elements before any element is read, if so many elements cannot fit. */
+    public static void checkCount(long items) {
+        if (items > Reply.MAX_BYTES / MIN_ITEM_BYTES) {
+            throw tooLarge();
+        }
+    }
+
+    /**
+     * Counts a part of the reply and returns that part.
+     *
+     * @throws CommandException if the reply has become too large
+     */
+    public Reply charge(Reply part) {
+        bytes += part.weight();
+        if (bytes > Reply.MAX_BYTES) {
+            throw tooLarge();
+        }
+        return part;
+    }
+
+    /** Returns a bulk string reply that is counted as in {@link #charge}. */
+    public Reply bulk(byte[] value) {
+        return charge(Reply.bulk(value));
+    }
+
+    /** Converts the items to an array reply. Each element is counted as in {@link #charge}. */
+    public <T> Reply array(Iterable<T> items, Function<T, Reply> toReply) {
+        List<Reply> replies = new ArrayList<>();
+        for (T item : items) {
+            replies.add(charge(toReply.apply(item)));
+        }
+        return Reply.array(replies);
+    }
+
+    private static CommandException tooLarge() {
+        return new CommandException("ERR reply of more than " + Reply.MAX_BYTES
+                + " bytes: ask for fewer elements, or read the collection in parts");
+    }
+}
