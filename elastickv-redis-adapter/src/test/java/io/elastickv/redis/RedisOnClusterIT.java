@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.LocalCluster;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -49,6 +50,59 @@ class RedisOnClusterIT extends RedisCommandsContract {
         } finally {
             adapters.forEach(RedisAdapter::close);
         }
+    }
+
+    @Test
+    void aReaderNeverSeesHalfOfAWriteAcrossSlots() throws Exception {
+        try (RedisAdapter first = start(0);
+                RedisAdapter second = start(2);
+                RawClient writer = new RawClient(first.address());
+                RawClient reader = new RawClient(second.address())) {
+            writer.inline("MSET a 0 b 0 c 0 d 0");
+            int rounds = 40;
+            for (int i = 1; i <= rounds; i++) {
+                writer.send(
+                        i % 2 == 0
+                                ? "MSET a %1$d b %1$d c %1$d d %1$d\r\n".formatted(i)
+                                : "MULTI\r\nINCR a\r\nINCR b\r\nINCR c\r\nINCR d\r\nEXEC\r\n");
+            }
+            await().atMost(Duration.ofMinutes(2))
+                    .pollInterval(Duration.ofMillis(1))
+                    .until(() -> {
+                        String reply = reader.inline("MGET a b c d");
+                        assertThat(reply).matches("\\*4\r\n(\\$\\d\r\n\\d+\r\n)\\1{3}");
+                        return reply.endsWith("\n" + rounds + "\r\n");
+                    });
+        }
+    }
+
+    @Test
+    void aTransactionMayHaveARequestAndAReplyThatAreTooLargeForAFunction() throws IOException {
+        try (RedisAdapter adapter = start(0);
+                RawClient client = new RawClient(adapter.address())) {
+            String value = "v".repeat(1 << 20);
+            client.command("MSET", "{big}value", value, "{big}count", "0");
+            client.send("MULTI\r\nINCR {big}count\r\n" + "GET {big}value\r\n".repeat(17));
+            assertThat(exec(client, 19).length()).isGreaterThan(17 << 20);
+            client.send("MULTI\r\nINCR {big}count\r\n"
+                    + RawClient.array("SET", "{big}value", value).repeat(17));
+            assertThat(exec(client, 19)).startsWith("*18\r\n:2\r\n+OK\r\n");
+        }
+    }
+
+    /** Skips the replies to the queued commands, and returns the reply to EXEC. */
+    private static String exec(RawClient client, int skipped) throws IOException {
+        for (int i = 0; i < skipped; i++) {
+            client.reply();
+        }
+        return client.inline("EXEC");
+    }
+
+    private static RedisAdapter start(int node) {
+        return RedisAdapter.builder(cluster.node(node))
+                .bind("127.0.0.1", 0)
+                .timeout(TIMEOUT)
+                .start();
     }
 
     @Test

@@ -39,6 +39,18 @@ class RedisOnFirstVersionIT extends RedisCommandsContract {
     }
 
     @Test
+    void otherDatabasesNeedTheUpgrade() throws IOException {
+        try (RedisAdapter adapter =
+                        RedisAdapter.builder(node()).bind("127.0.0.1", 0).start();
+                RawClient client = new RawClient(adapter.address())) {
+            client.inline("SET kept 1");
+            assertThat(client.inline("SELECT 1")).contains("needs cluster version 3");
+            assertThat(client.inline("MOVE kept 1")).contains("needs cluster version 3");
+            assertThat(client.inline("GET kept")).isEqualTo("$1\r\n1\r\n");
+        }
+    }
+
+    @Test
     void aTransactionReadsAKeyThatOnlyMattersIfAnotherKeyExists() throws IOException {
         try (RedisAdapter adapter =
                         RedisAdapter.builder(node()).bind("127.0.0.1", 0).start();

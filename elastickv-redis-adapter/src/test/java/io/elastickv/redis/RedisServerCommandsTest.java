@@ -92,13 +92,10 @@ class RedisServerCommandsTest {
     }
 
     @Test
-    void anExecOfSeveralSlotsIsRefused() throws IOException {
-        client.inline("MULTI");
-        client.inline("SET a 1");
-        client.inline("SET b 1");
-        assertThat(client.inline("EXEC")).startsWith("-CROSSSLOT ");
+    void anExecWithoutMultiIsAFailedCall() throws IOException {
+        assertThat(client.inline("EXEC")).startsWith("-ERR ");
         assertThat(client.inline("INFO commandstats"))
-                .containsPattern("cmdstat_exec:calls=0,\\S*rejected_calls=1,failed_calls=0\r\n");
+                .containsPattern("cmdstat_exec:calls=1,\\S*rejected_calls=0,failed_calls=1\r\n");
     }
 
     /** The expected replies are those of Redis 7.0. */

@@ -132,14 +132,6 @@ class RedisTransactionsTest {
     }
 
     @Test
-    void watchedKeysMustShareTheSlot() throws IOException {
-        client.inline("WATCH b");
-        assertThat(transaction(client, "SET {t}a 1"))
-                .isEqualTo("-CROSSSLOT Keys in request don't hash to the same slot\r\n");
-        assertThat(client.inline("GET {t}a")).isEqualTo("$-1\r\n");
-    }
-
-    @Test
     void aKeyThatWasReadAndChangesDuringExecMakesItRunAgain() throws IOException {
         writeBeforeOperation(1, "5");
         assertThat(transaction(client, "INCR {t}a", "APPEND {t}b x", "GET {t}a"))
@@ -174,28 +166,31 @@ class RedisTransactionsTest {
     }
 
     @Test
-    void whatOnlyWritesOrOnlyReadsIsOneOperation() throws IOException {
+    void aTransactionReadsOnceAndCommitsOnlyIfItWrites() throws IOException {
         long before = cluster.operations();
         assertThat(transaction(client, "SET {t}a 1", "MSET {t}b 2 {t}c 3", "GET {t}a"))
                 .isEqualTo("*3\r\n+OK\r\n+OK\r\n$1\r\n1\r\n");
-        assertThat(cluster.operations() - before).isEqualTo(1);
+        assertThat(cluster.operations() - before).isEqualTo(2);
         assertThat(transaction(client, "GET {t}b", "STRLEN {t}c", "PING"))
                 .isEqualTo("*3\r\n$1\r\n2\r\n:1\r\n+PONG\r\n");
-        assertThat(cluster.operations() - before).isEqualTo(2);
+        assertThat(cluster.operations() - before).isEqualTo(3);
     }
 
     @Test
-    void commandsOnTheWholeStoreAreRefusedWhenTheyArrive() throws IOException {
-        for (String command : new String[] {"SCAN 0", "KEYS *", "DBSIZE", "FLUSHALL", "RANDOMKEY", "HELLO 3"}) {
+    void commandsOnTheWholeStoreAreRefusedBetweenCommandsOnKeys() throws IOException {
+        for (String command : new String[] {"SCAN 0", "KEYS *", "DBSIZE", "FLUSHALL", "RANDOMKEY"}) {
             client.inline("SET {t}a 1");
             client.inline("MULTI");
             client.inline("DEL {t}a");
-            assertThat(client.inline(command))
+            client.inline(command);
+            assertThat(client.inline("SET {t}a 2"))
                     .as(command)
-                    .isEqualTo("-ERR Command not allowed inside a transaction\r\n");
+                    .startsWith("-ERR Command not allowed inside a transaction after ");
             assertThat(client.inline("EXEC")).startsWith("-EXECABORT ");
             assertThat(client.inline("GET {t}a")).isEqualTo("$1\r\n1\r\n");
         }
+        client.inline("MULTI");
+        assertThat(client.inline("HELLO 3")).isEqualTo("-ERR Command not allowed inside a transaction\r\n");
     }
 
     @Test
@@ -239,7 +234,7 @@ class RedisTransactionsTest {
     }
 
     @Test
-    void changingPartsOfALargeValueIsLimitedAndDoesNotHoldUpTheEventLoop() throws IOException {
+    void changingPartsOfALargeValueIsLimited() throws IOException {
         String value = "v".repeat(4 << 20);
         for (int changes : new int[] {2, 10, 260}) {
             client.inline("MULTI");
@@ -247,18 +242,12 @@ class RedisTransactionsTest {
             for (int i = 0; i < changes; i++) {
                 client.inline("SETRANGE {t}a 0 " + changes);
             }
-            long before = cluster.operations();
             String reply = client.inline("EXEC");
             if (changes == 260) {
                 assertThat(reply).startsWith("-ERR transaction too large: ");
                 assertThat(client.inline("GETRANGE {t}a 0 1")).isEqualTo("$2\r\n10\r\n");
             } else {
                 assertThat(reply).startsWith("*" + (changes + 1) + "\r\n+OK\r\n:4194304\r\n");
-                // The number of store operations shows where the transaction ran. With 2 SETRANGE commands, it runs on
-                // the connection's event loop, and sends its writes as one operation. With 10 SETRANGE commands, the
-                // transaction copies too much data for the event loop, and runs as a store transaction on another
-                // thread. That takes two operations: a read, whose data is not used, and a commit.
-                assertThat(cluster.operations() - before).isEqualTo(changes == 2 ? 1 : 2);
             }
         }
     }

@@ -8,7 +8,6 @@ import io.elastickv.api.Limits;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.NodeInternals;
-import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -89,10 +88,33 @@ public final class CommandRunner {
      */
     public NodeInternals require(String feature) {
         if (internals == null || !internals.supportsCollections()) {
-            throw new CommandException("ERR " + feature + " needs cluster version 3, which is not active yet:"
-                    + " finish the upgrade of all nodes");
+            throw unsupported(feature);
         }
         return internals;
+    }
+
+    /** Returns the error for a feature that needs cluster version 3. */
+    static CommandException unsupported(String feature) {
+        return new CommandException("ERR " + feature + " needs cluster version 3, which is not active yet:"
+                + " finish the upgrade of all nodes");
+    }
+
+    /**
+     * Returns a future that completes when {@link #supportsCollections()} can be trusted. A node that has just started
+     * does not know the cluster's version yet. The store delays an operation on hidden keys during that time, so this
+     * method waits for such an operation. The future fails if the cluster is unavailable.
+     */
+    public CompletableFuture<?> whenVersionKnown() {
+        NodeInternals node = internals;
+        if (node == null || node.supportsCollections()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return store.size().thenCompose(joined -> node.size(HiddenKeys.SETTING).exceptionally(inactive -> 0L));
+    }
+
+    /** Returns the node's internal operations, which themselves wait for the cluster version that they need. */
+    NodeInternals internals() {
+        return internals != null ? internals : require(Databases.FEATURE);
     }
 
     /** Runs one command for a call. See {@link Call#attempt}. */
@@ -142,26 +164,37 @@ public final class CommandRunner {
             Map<Bytes, Watches.Seen> watched) {
         Set<Bytes> distinct = new LinkedHashSet<>();
         boolean scripts = false;
+        String feature = null;
         try {
             for (Request.Step step : steps) {
                 CommandSpec spec = table.resolve(step.arguments());
                 if (!supportsCollections() && !STRING_GROUPS.contains(spec.group())) {
-                    require("the command '" + spec.fullName() + "'");
+                    feature = "the command '" + spec.fullName() + "'";
                 }
                 scripts |= spec.categories().contains("scripting");
                 Collections.addAll(distinct, spec.keysOf(Arguments.of(step.arguments(), step.database())));
-            }
-            if (!supportsCollections() && distinct.stream().anyMatch(HiddenKeys::isHidden)) {
-                require(Databases.FEATURE);
             }
         } catch (CommandException refused) {
             return CompletableFuture.failedFuture(refused);
         }
         distinct.addAll(watched.keySet());
+        if (feature == null && !supportsCollections() && distinct.stream().anyMatch(HiddenKeys::isHidden)) {
+            feature = Databases.FEATURE;
+        }
         List<Bytes> keys = distinct.isEmpty() ? List.of(unusedKey()) : List.copyOf(distinct);
-        User user = client.user();
-        String rules = scripts ? Permissions.rulesForScripts(user) : "";
+        String rules = scripts ? Permissions.rulesForScripts(client.user()) : "";
         Request request = new Request(steps, mayBlock, wokenBy, rules, watched);
+        return feature == null ? submit(request, keys) : submitIfSupported(feature, request, keys);
+    }
+
+    private CompletableFuture<Reply> submitIfSupported(String feature, Request request, List<Bytes> keys) {
+        return whenVersionKnown().thenCompose(known -> {
+            require(feature);
+            return submit(request, keys);
+        });
+    }
+
+    private CompletableFuture<Reply> submit(Request request, List<Bytes> keys) {
         Bytes argument = supportsCollections() ? request.encode() : null;
         long keyBytes = 0;
         for (Bytes key : keys) {

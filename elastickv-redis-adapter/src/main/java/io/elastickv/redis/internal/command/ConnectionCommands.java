@@ -99,11 +99,21 @@ final class ConnectionCommands {
 
     private static void select(Call call) {
         int index = Databases.index(call, 1);
-        if (index != 0) {
-            call.runner().require(Databases.FEATURE);
-        }
         call.client().database(index);
-        call.reply(Replies.OK);
+        if (index == 0 || call.runner().supportsCollections()) {
+            call.reply(Replies.OK);
+            return;
+        }
+        // Pipelined commands use the new database at once. If the cluster has no databases yet, these commands fail
+        // instead of changing database 0.
+        Futures.whenDone(call.runner().whenVersionKnown(), (known, failure) -> {
+            if (call.runner().supportsCollections()) {
+                call.reply(Replies.OK);
+            } else {
+                call.client().database(0);
+                call.fail(failure != null ? failure : CommandRunner.unsupported(Databases.FEATURE));
+            }
+        });
     }
 
     private void auth(Call call) {

@@ -95,12 +95,15 @@ final class ScanCommands {
         if (call.size() > 2 || (call.size() == 2 && !call.is(1, "async") && !call.is(1, "sync"))) {
             throw CommandException.syntax();
         }
-        call.reply(clear(call, all), done -> Replies.OK);
+        // FLUSHDB must know whether other databases exist, because it must spare them.
+        CompletableFuture<?> known =
+                all ? CompletableFuture.completedFuture(null) : call.runner().whenVersionKnown();
+        call.reply(known.thenCompose(ready -> clear(call, all)), done -> Replies.OK);
     }
 
     /** Clears databases one by one. The store's {@code clear()} would also remove the scripts and the settings. */
     private static CompletableFuture<?> clear(Call call, boolean all) {
-        if (!call.runner().supportsCollections()) {
+        if (!call.runner().supportsCollections() && (all || call.database() == 0)) {
             return call.store().clear();
         }
         NodeInternals internals = internals(call);
@@ -119,7 +122,7 @@ final class ScanCommands {
     }
 
     private static NodeInternals internals(Call call) {
-        return call.runner().require(Databases.FEATURE);
+        return call.runner().internals();
     }
 
     private static byte space(Call call) {

@@ -1,0 +1,93 @@
+package io.elastickv.redis.internal.command;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.internal.collection.SetValue;
+import io.elastickv.redis.SharedNode;
+import io.elastickv.redis.internal.resp.Reply;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** Tests how a request treats commands that fail, using commands that exist only in this test. */
+class ExecutionTest {
+
+    private static final Reply FAILED = Reply.error("ERR halfway");
+
+    private final Bytes key = Bytes.utf8(UUID.randomUUID().toString());
+    private final CommandTable table = new CommandTable();
+
+    ExecutionTest() {
+        table.add("add", 2).flags("write").runs(this::add);
+        table.add("fail", 2).flags("write").runs(in -> {
+            add(in);
+            throw new CommandException("ERR halfway");
+        });
+        table.add("crash", 2).runs(in -> {
+            add(in);
+            throw new IllegalStateException("not an error reply");
+        });
+        table.add("script", 1)
+                .runs(in -> Reply.array(
+                        in.invoke(words("add s1"), false, false),
+                        in.invoke(words("fail s2"), false, false),
+                        in.invoke(words("add s3"), false, false)));
+    }
+
+    private Reply add(Invocation in) {
+        SetValue set = SetValue.findOrCreate(in.keyspace(), key);
+        set.add(in.raw(1));
+        return Reply.integer(set.size());
+    }
+
+    private static byte[][] words(String command) {
+        return Arrays.stream(command.split(" "))
+                .map(word -> word.getBytes(UTF_8))
+                .toArray(byte[][]::new);
+    }
+
+    private Reply run(String rules, String commands) {
+        List<Request.Step> steps = Arrays.stream(commands.split("; "))
+                .map(command -> new Request.Step(words(command), 0, false))
+                .toList();
+        Request request = new Request(steps, false, null, rules, Map.of());
+        return SharedNode.node().store().transact(List.of(key), transaction -> {
+            Execution execution = new Execution(table, request, transaction, List.of(key), InstantSource.system());
+            Reply reply = execution.execute();
+            execution.commit();
+            return reply;
+        });
+    }
+
+    @Test
+    void onlyTheChangesOfAFailedCommandAreUndone() {
+        assertThat(run("", "add a; fail b; script"))
+                .isEqualTo(
+                        Reply.array(Reply.integer(1), FAILED, Reply.array(Reply.integer(2), FAILED, Reply.integer(3))));
+        assertThat(run("", "add c")).isEqualTo(Reply.array(Reply.integer(4)));
+    }
+
+    @Test
+    void aRequestWithManyHalfwayFailuresChangesNothing() {
+        assertThat(run("", "add a" + "; fail b".repeat(17))).isInstanceOf(Reply.Failure.class);
+        assertThat(SharedNode.node().store().get(key)).isEmpty();
+    }
+
+    @Test
+    void anyOtherExceptionEndsTheTransaction() {
+        assertThatThrownBy(() -> run("", "add a; crash b")).isInstanceOf(IllegalStateException.class);
+        assertThat(SharedNode.node().store().get(key)).isEmpty();
+    }
+
+    @Test
+    void theRulesInTheRequestRestrictScripts() {
+        Reply denied = Reply.error("ERR The user executing the script can't run this command or subcommand");
+        assertThat(run("~* -@all", "script")).isEqualTo(Reply.array(Reply.array(denied, denied, denied)));
+    }
+}
