@@ -106,6 +106,7 @@
                         <include>io/elastickv/embedded/DirectoryOwnerIT.java</include>
                         <include>io/elastickv/embedded/ExecutorIT.java</include>
                         <include>io/elastickv/embedded/FunctionsIT.java</include>
+                        <include>io/elastickv/embedded/HiddenEntriesIT.java</include>
                         <include>io/elastickv/embedded/InventoryIT.java</include>
                         <include>io/elastickv/embedded/JdkContractsIT.java</include>
                         <include>io/elastickv/embedded/MapsIT.java</include>

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
+import java.util.List;
 
 /**
  * Reads and writes owner records. Each collection that has pages has one owner record, a hidden entry whose key
@@ -54,6 +55,11 @@ public final class Owner {
             throw Input.damaged("the key of an owner record is too short");
         }
         return ByteBuffer.wrap(name).getLong();
+    }
+
+    /** Returns the owner record of a collection that has no detached pages. */
+    public static Bytes of(Bytes headKey) {
+        return encode(headKey, List.of());
     }
 
     /** Returns the store key of the head that an owner record names. */

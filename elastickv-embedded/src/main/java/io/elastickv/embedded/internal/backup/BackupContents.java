@@ -26,9 +26,9 @@ import java.util.function.Consumer;
 import java.util.function.DoubleConsumer;
 
 /**
- * Reads the application's entries from a backup file. The file also contains system entries, which the store keeps for
- * internal use. This class never returns a system entry, but reads the system entries of transactions to find out which
- * transactions had committed.
+ * Reads the application's entries from a backup file, including hidden entries such as the pages of collections. The
+ * file also contains the state of locks and transactions. This class never returns that state, but reads the entries of
+ * transactions to find out which transactions had committed.
  *
  * <p>A backup may catch a transaction halfway: the transaction has committed, but only some of its writes have been
  * applied. The file then contains the remaining writes as prepared writes. This class applies the prepared writes to
@@ -85,7 +85,7 @@ final class BackupContents {
         for (Intent intent : intents) {
             if (committed.contains(intent.id())) {
                 for (Command.Step step : intent.batch().steps()) {
-                    if (!(step instanceof Command.Get) && !ReservedKeys.isSystem(step.key())) {
+                    if (!(step instanceof Command.Get) && EntryCount.isRestored(step.key())) {
                         unfinished
                                 .computeIfAbsent(
                                         UnsafeBytes.wrap(step.key()), key -> new PendingWrites(intent.millis()))
@@ -135,8 +135,8 @@ final class BackupContents {
     }
 
     /**
-     * Describes the backup. The number of entries is the number of visits that {@link #forEach} makes. This method
-     * reads the file again if the file contains unfinished transactions.
+     * Describes the backup. The number of entries is the number of the application's keys that {@link #forEach} visits.
+     * This method reads the file again if the file contains unfinished transactions.
      */
     BackupInfo info() {
         if (count.isExact()) {
@@ -145,6 +145,11 @@ final class BackupContents {
         EntryCount visited = new EntryCount();
         forEach((key, value, expiresAtMillis) -> visited.add(key));
         return visited.applyTo(stored);
+    }
+
+    /** Returns whether the backup has hidden entries, which only a cluster with cluster version 3 can import. */
+    boolean hasHiddenEntries() {
+        return count.hasHiddenEntries();
     }
 
     /**
@@ -158,7 +163,7 @@ final class BackupContents {
             if (writes != null) {
                 unvisited.remove(UnsafeBytes.wrap(key));
                 writes.visitResult(value, expiresAtMillis, visitor::entry);
-            } else if (!ReservedKeys.isSystem(key)
+            } else if (EntryCount.isRestored(key)
                     && !(Timed.isExpired(expiresAtMillis, latestMillis)
                             && notExtended.contains(UnsafeBytes.wrap(key)))) {
                 visitor.entry(key, value, expiresAtMillis);

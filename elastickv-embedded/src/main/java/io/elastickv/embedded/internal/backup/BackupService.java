@@ -7,6 +7,7 @@ import io.elastickv.api.ImportMode;
 import io.elastickv.api.ImportResult;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.ReservedKeys;
@@ -155,7 +156,7 @@ public final class BackupService implements Backups, AutoCloseable {
         Objects.requireNonNull(file, "file");
         Objects.requireNonNull(mode, "mode");
         TokenFloor tokens = new TokenFloor(node.store, node.version, node.wallMillis);
-        return new Importer(files, node.store.async(), tokens, () -> closed)
+        return new Importer(files, node.store, tokens, () -> closed)
                 .run(file.toAbsolutePath(), mode, deadline(timeout), listener);
     }
 
@@ -177,7 +178,9 @@ public final class BackupService implements Backups, AutoCloseable {
                         progress -> {});
                 Set<Bytes> shown = new HashSet<>();
                 new BackupContents(files, file).forEach((key, value, expiresAtMillis) -> {
-                    if (ReservedKeys.startsWith(key, UnsafeBytes.array(prefix)) && shown.add(UnsafeBytes.wrap(key))) {
+                    if (!HiddenKeys.isHidden(key)
+                            && ReservedKeys.startsWith(key, UnsafeBytes.array(prefix))
+                            && shown.add(UnsafeBytes.wrap(key))) {
                         visitor.accept(UnsafeBytes.wrap(key), UnsafeBytes.wrap(value));
                     }
                 });

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.backup;
 
 import io.elastickv.api.BackupInfo;
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 
 /**
@@ -10,14 +11,35 @@ import io.elastickv.embedded.internal.common.ReservedKeys;
 final class EntryCount {
     private long entries;
     private boolean hasIntents;
+    private boolean hasHiddenEntries;
+
+    /** Returns whether a key is an ordinary key or a key of one of the Redis databases 1 to 15. */
+    static boolean isOfApplication(byte[] key) {
+        return !ReservedKeys.isSystem(key) || HiddenKeys.isDatabase(ReservedKeys.kindOf(key));
+    }
+
+    /**
+     * Returns whether an import needs the entry with the given key. The messages of topics are not restored, because
+     * subscribers would receive the messages again.
+     */
+    static boolean isRestored(byte[] key) {
+        byte space = HiddenKeys.spaceOf(key);
+        return !ReservedKeys.isServiceState(key) && space != HiddenKeys.MESSAGE && space != HiddenKeys.IMPORT;
+    }
+
+    /** Returns whether an import would write hidden entries. */
+    boolean hasHiddenEntries() {
+        return hasHiddenEntries;
+    }
 
     /** Counts the entry with the given key. */
     void add(byte[] key) {
-        if (!ReservedKeys.isSystem(key)) {
+        if (isOfApplication(key)) {
             entries++;
         } else if (ReservedKeys.kindOf(key) == ReservedKeys.INTENT) {
             hasIntents = true;
         }
+        hasHiddenEntries |= HiddenKeys.isHidden(key) && isRestored(key);
     }
 
     long entries() {

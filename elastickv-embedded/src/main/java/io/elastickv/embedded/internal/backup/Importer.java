@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.backup;
 
-import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.BackupInfo;
 import io.elastickv.api.Backups.Progress;
 import io.elastickv.api.Batch;
@@ -18,6 +17,11 @@ import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.WriteResult;
+import io.elastickv.api.internal.HiddenKeys;
+import io.elastickv.embedded.internal.client.ScanCalls;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.ThirdVersion;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,7 +52,7 @@ final class Importer {
     private static final int PAGE = 100;
 
     private final NodeFiles files;
-    private final AsyncKeyValueStore store;
+    private final Store store;
     private final TokenFloor tokens;
     private final BooleanSupplier nodeClosed;
 
@@ -58,16 +62,18 @@ final class Importer {
             return key.length() + value.length();
         }
 
-        Expiry expiry() {
-            return expiresAtMillis == 0 ? Expiry.never() : Expiry.at(Instant.ofEpochMilli(expiresAtMillis));
-        }
-
         PutOptions options() {
-            return PutOptions.defaults().expiry(expiry());
+            return optionsFor(expiresAtMillis);
         }
     }
 
-    Importer(NodeFiles files, AsyncKeyValueStore store, TokenFloor tokens, BooleanSupplier nodeClosed) {
+    /** Returns the options of a put that restores an entry with the given expiry time, which is 0 for none. */
+    static PutOptions optionsFor(long expiresAtMillis) {
+        return PutOptions.defaults()
+                .expiry(expiresAtMillis == 0 ? Expiry.never() : Expiry.at(Instant.ofEpochMilli(expiresAtMillis)));
+    }
+
+    Importer(NodeFiles files, Store store, TokenFloor tokens, BooleanSupplier nodeClosed) {
         this.tokens = tokens;
         this.files = files;
         this.store = store;
@@ -83,17 +89,23 @@ final class Importer {
     ImportResult run(Path file, ImportMode mode, long deadlineNanos, Consumer<Progress> listener) {
         BackupContents contents = new BackupContents(files, file, listener);
         BackupInfo info = contents.info();
+        if (contents.hasHiddenEntries()) {
+            store.await(false, ThirdVersion::await);
+        }
         if (mode == ImportMode.INTO_EMPTY) {
             checkEmpty(deadlineNanos);
         }
         tokens.raise(contents.millisAboveTokens(), deadlineNanos);
-        RepeatedWrites writes = new RepeatedWrites(store, deadlineNanos, nodeClosed);
-        try {
+        RepeatedWrites writes = new RepeatedWrites(store.async(), deadlineNanos, nodeClosed);
+        try (CollectionImport collections = new CollectionImport(store, writes)) {
             listener.accept(progress(0, info));
             Map<Integer, List<Entry>> bySlot = new LinkedHashMap<>();
             long[] gathered = new long[1];
             contents.forEach((key, value, expiresAtMillis) -> {
                 Entry entry = new Entry(UnsafeBytes.wrap(key), UnsafeBytes.wrap(value), expiresAtMillis);
+                if (collections.accept(entry.key(), entry.value())) {
+                    return;
+                }
                 bySlot.computeIfAbsent(KeySlot.of(key), slot -> new ArrayList<>())
                         .add(entry);
                 gathered[0] += entry.bytes() + 2L * BackupFormat.ENTRY_HEADER_BYTES;
@@ -105,6 +117,7 @@ final class Importer {
                 }
             });
             bySlot.values().forEach(entries -> write(entries, writes));
+            collections.finish(contents);
             writes.awaitAll();
             listener.accept(progress(writes.entriesDone(), info));
         } catch (RuntimeException e) {
@@ -139,18 +152,24 @@ final class Importer {
 
     /** Checks that the store is empty. Uses a scan because a count would include keys that have just expired. */
     private void checkEmpty(long deadlineNanos) {
-        ScanCursor cursor = ScanCursor.START;
-        do {
-            Duration left = Duration.ofNanos(Math.max(1_000_000, deadlineNanos - System.nanoTime()));
-            ScanPage page = store.blocking().withTimeout(left).scan(cursor, PAGE);
-            if (!page.keys().isEmpty()) {
-                throw new InvalidRequestException(
-                        InvalidRequestException.Reason.NOT_EMPTY,
-                        "the cluster has keys already; import into an empty"
-                                + " cluster, or use OVER_EXISTING to replace existing keys");
-            }
-            cursor = page.next();
-        } while (!cursor.isStart());
+        // The index of a Redis database is also its space, and database 0 consists of the visible keys.
+        int lastSpace = store.isActive(ClusterVersion.THIRD) ? HiddenKeys.LAST_DATABASE : HiddenKeys.VISIBLE;
+        for (int space = 0; space <= lastSpace; space++) {
+            checkEmpty((byte) space, deadlineNanos);
+        }
+    }
+
+    private void checkEmpty(byte space, long deadlineNanos) {
+        Duration left = Duration.ofNanos(Math.max(1_000_000, deadlineNanos - System.nanoTime()));
+        // A scan returns an empty page only at its end.
+        ScanPage page = store.withTimeout(left)
+                .await(false, here -> here.future(ScanCalls.scan(space, ScanCursor.START, PAGE)));
+        if (!page.keys().isEmpty()) {
+            throw new InvalidRequestException(
+                    InvalidRequestException.Reason.NOT_EMPTY,
+                    "the cluster has keys already; import into an empty"
+                            + " cluster, or use OVER_EXISTING to replace existing keys");
+        }
     }
 
     private static void write(List<Entry> entriesOfOneSlot, RepeatedWrites writes) {
@@ -164,17 +183,19 @@ final class Importer {
                 bytes += entriesOfOneSlot.get(to++).bytes();
             }
             List<Entry> entries = List.copyOf(entriesOfOneSlot.subList(from, to));
+            int counted = (int) entries.stream()
+                    .filter(entry -> EntryCount.isOfApplication(UnsafeBytes.array(entry.key())))
+                    .count();
             if (entries.size() == 1) {
                 Entry entry = entries.get(0);
                 writes.add(
-                        1,
+                        counted,
                         bytes,
                         target -> target.put(entry.key(), entry.value(), entry.options())
                                 .thenApply(Importer::expired));
             } else {
                 Batch batch = batch(entries);
-                writes.add(
-                        entries.size(), bytes, target -> target.execute(batch).thenApply(Importer::expired));
+                writes.add(counted, bytes, target -> target.execute(batch).thenApply(Importer::expired));
             }
             from = to;
         }
@@ -190,7 +211,7 @@ final class Importer {
      * Returns 1 if the imported entry had already expired, and 0 otherwise. A put with an expiry time in the past
      * deletes the key, which shows as version 0 in the result.
      */
-    private static int expired(WriteResult result) {
+    static int expired(WriteResult result) {
         return result.version() == 0 ? 1 : 0;
     }
 

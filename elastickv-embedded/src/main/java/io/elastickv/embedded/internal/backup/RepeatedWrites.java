@@ -40,6 +40,7 @@ final class RepeatedWrites {
     private long entriesDone;
     private long expired;
     private boolean unknown;
+    private boolean acknowledged;
     private boolean stopped;
     private @Nullable RuntimeException failure;
 
@@ -79,7 +80,7 @@ final class RepeatedWrites {
 
     /** Returns whether any entry may have been written. The result is reliable only after {@link #stop}. */
     synchronized boolean mayHaveWritten() {
-        return unknown || entriesDone > 0;
+        return unknown || acknowledged;
     }
 
     /** Returns the number of acknowledged entries. */
@@ -139,6 +140,7 @@ final class RepeatedWrites {
     }
 
     private synchronized void done(int entries, int writeBytes, int expiredEntries) {
+        acknowledged = true;
         entriesDone += entries;
         expired += expiredEntries;
         writes--;

@@ -13,6 +13,7 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.coordination.NodeCoordination;
 import io.elastickv.embedded.internal.client.coordination.SessionExpiry;
 import io.elastickv.embedded.internal.client.function.NodeFunctions;
+import io.elastickv.embedded.internal.client.hidden.PageSweeper;
 import io.elastickv.embedded.internal.client.hidden.StoreInternals;
 import io.elastickv.embedded.internal.client.inventory.Inventory;
 import io.elastickv.embedded.internal.client.map.MapFormat;
@@ -174,7 +175,8 @@ public final class NodeServices {
     }
 
     /**
-     * Schedules the periodic tasks, which remove expired keys, sessions and exports, and resolve overdue transactions.
+     * Schedules the periodic tasks, which remove expired keys, sessions, exports and unused pages, and resolve overdue
+     * transactions.
      *
      * @param wallMillis the clock that determines when keys expire
      * @param open returns whether the node serves requests
@@ -186,6 +188,15 @@ public final class NodeServices {
         new SessionKeeper(shards, context.version(), Replica::clockMillis).begin(threads);
         context.callbacks().begin(threads);
         statistics.begin();
+        PageSweeper sweeper = new PageSweeper(store, threads.readers());
+        threads.every(PageSweeper.PERIOD_MILLIS, () -> {
+            if (open.getAsBoolean()) {
+                sweeper.round(shards.stream()
+                        .filter(host -> host.group().status().role() == Role.LEADER)
+                        .map(LocalShard::stateMachine)
+                        .toList());
+            }
+        });
         threads.every(EXPORT_EXPIRY_MILLIS, backups::expire);
         threads.every(Resolver.PERIOD_MILLIS, () -> shards.forEach(this::settle));
         threads.every(SessionExpiry.CHECK_MILLIS, () -> shards.forEach(this::checkLeases));

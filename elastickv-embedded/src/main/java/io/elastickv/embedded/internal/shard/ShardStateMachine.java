@@ -587,7 +587,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     /**
      * Runs a read against the current state, and retries if that state is replaced and closed before the read starts.
      */
-    private <T> T read(Function<AppliedState, T> read) {
+    <T> T read(Function<AppliedState, T> read) {
         while (true) {
             AppliedState present = state;
             try {

@@ -266,7 +266,8 @@ final class Samples {
                         TransactionReadSamples.all(),
                         CoordinationSamples.all(),
                         WatchSamples.all(),
-                        InventorySamples.all())
+                        InventorySamples.all(),
+                        HiddenSamples.all())
                 .flatMap(List::stream)
                 .filter(type::isInstance)
                 .map(type::cast);

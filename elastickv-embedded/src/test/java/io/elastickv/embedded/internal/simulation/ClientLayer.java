@@ -7,11 +7,14 @@ import io.elastickv.api.Codec;
 import io.elastickv.api.Functions;
 import io.elastickv.api.PartitionedMap;
 import io.elastickv.api.Watch;
+import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.internal.client.CallbackBatcher;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.coordination.NodeCoordination;
 import io.elastickv.embedded.internal.client.coordination.SessionExpiry;
 import io.elastickv.embedded.internal.client.function.NodeFunctions;
+import io.elastickv.embedded.internal.client.hidden.PageSweeper;
+import io.elastickv.embedded.internal.client.hidden.StoreInternals;
 import io.elastickv.embedded.internal.client.map.MapServices;
 import io.elastickv.embedded.internal.client.map.SizeBounds;
 import io.elastickv.embedded.internal.client.map.StorePartitionedMap;
@@ -37,6 +40,7 @@ final class ClientLayer {
     final ProcessRouting routing;
     final Store store;
     final Functions functions;
+    final NodeInternals internals;
     final NodeCoordination coordination;
 
     /** Whether the process has begun to close its services. */
@@ -45,6 +49,7 @@ final class ClientLayer {
     private final Coordinators coordinators;
     private final ChangePolls polls;
     private final Resolver resolver;
+    private final PageSweeper sweeper;
     private final MapServices maps;
 
     ClientLayer(SimProcess process, ServiceRun run, SplittableRandom random) {
@@ -61,6 +66,7 @@ final class ClientLayer {
         Transactions transactions = new Transactions(plain, coordinators, scheduler::executeBlocking, bodies);
         store = plain.with(transactions);
         resolver = new Resolver(store);
+        sweeper = new PageSweeper(store, Runnable::run);
         polls = new ChangePolls(store.completingOn(callbacks), callbacks, () -> "simulation");
         // The workloads take no snapshots of maps, so the maps need no backup service.
         maps = new MapServices(
@@ -75,6 +81,7 @@ final class ClientLayer {
                 new NodeFunctions(self, store, routing.router, new FunctionPeers(), transactions.executor(), bodies);
         routing.register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());
         functions = nodeFunctions;
+        internals = new StoreInternals(store, nodeFunctions);
     }
 
     private final class FunctionPeers implements NodeFunctions.Peers {
@@ -92,7 +99,10 @@ final class ClientLayer {
     /** Opens the router and starts the periodic tasks. */
     void start(long upgradeNanos) {
         routing.start(upgradeNanos);
-        scheduler.every(Resolver.PERIOD_MILLIS * MILLI, this::resolveAbandonedTransactions);
+        scheduler.every(Resolver.PERIOD_MILLIS * MILLI, () -> {
+            resolveAbandonedTransactions();
+            sweepPages();
+        });
         scheduler.every(SessionExpiry.CHECK_MILLIS * MILLI, this::checkLeases);
     }
 
@@ -102,6 +112,13 @@ final class ClientLayer {
                 process.loop().execute(() -> resolver.pass(replica.machine.system(), replica.group.clockMillis()));
             }
         }
+    }
+
+    private void sweepPages() {
+        sweeper.round(process.replicas.values().stream()
+                .filter(replica -> replica.group.status().role() == Role.LEADER)
+                .map(replica -> replica.machine)
+                .toList());
     }
 
     private void checkLeases() {

@@ -5,6 +5,7 @@ import io.elastickv.api.HotKeyInfo;
 import io.elastickv.api.NodeLoadInfo;
 import io.elastickv.api.ShardLoadInfo;
 import io.elastickv.api.SlotRange;
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.plan.HotKey;
@@ -84,6 +85,8 @@ public final class LoadInfos {
                 keys.add(new HotKeyInfo(key.slot(), key.key(), 0, true));
             }
         }
+        // The pages of a collection mean nothing to an operator, and the collection's own key is listed anyway.
+        keys.removeIf(info -> HiddenKeys.spaceOf(info.key()) == HiddenKeys.PAGE);
         return keys;
     }
 
