@@ -3,6 +3,7 @@ package io.elastickv.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elastickv.api.Automation;
 import io.elastickv.api.Backups;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Change;
@@ -66,6 +67,9 @@ class HiddenEntriesIT {
                 .startAndAwaitReady();
         await().until(() -> cluster.running().stream()
                 .allMatch(node -> NodeInternals.of(node).supportsCollections()));
+        if (cluster.isElastic()) {
+            cluster.node(0).admin().setAutomation(Automation.REPAIRS, PATIENCE);
+        }
     }
 
     @AfterAll
@@ -330,13 +334,15 @@ class HiddenEntriesIT {
     void collectionsAndDatabasesAreRestoredInBothModes(@TempDir Path directory) {
         Bytes list = Bytes.utf8("list");
         Bytes other = key(THIRD, "list");
+        Bytes queue = key(HiddenKeys.QUEUE, "list");
+        append(queue, 0, 300);
         append(list, 0, 4_000);
         append(other, 0, 300);
         store().put(key(HiddenKeys.MESSAGE, "message"), VALUE);
         long pages = size(HiddenKeys.PAGE);
         Backups backups = cluster.node(0).backups();
         Path file = directory.resolve("backup");
-        assertThat(backups.exportTo(file, PATIENCE).entries()).isEqualTo(2);
+        assertThat(backups.exportTo(file, PATIENCE).entries()).isEqualTo(3);
         List<Bytes> scanned = new ArrayList<>();
         backups.scan(Bytes.empty(), PATIENCE, (key, value) -> scanned.add(key));
         assertThat(scanned).containsExactly(list);
@@ -344,8 +350,8 @@ class HiddenEntriesIT {
         cutOffFirst(list, 100);
         append(list, 9_000, 9_500);
         assertThat(backups.importFrom(file, ImportMode.OVER_EXISTING, PATIENCE).restored())
-                .isEqualTo(2);
-        await().until(() -> size(HiddenKeys.PAGE) == pages && size(HiddenKeys.OWNER) == 2);
+                .isEqualTo(3);
+        await().until(() -> size(HiddenKeys.PAGE) == pages && size(HiddenKeys.OWNER) == 3);
         assertList(list, 0, 4_000);
 
         internals().clear(HiddenKeys.VISIBLE).join();
@@ -357,6 +363,7 @@ class HiddenEntriesIT {
         append(other, 300, 400);
         assertList(list, 0, 4_000);
         assertList(other, 0, 400);
+        assertList(queue, 0, 300);
         assertThat(size(HiddenKeys.MESSAGE)).isZero();
     }
 

@@ -45,12 +45,10 @@ public final class HiddenKeys {
     /** The space of the markers that show which imports of backups are in progress. */
     public static final byte IMPORT = 0x14;
 
-    /** The highest index of a Redis database. */
-    public static final int LAST_DATABASE = 15;
-
     /** The number of bytes by which a hidden key is longer than its name. */
     public static final int OVERHEAD_BYTES = 18;
 
+    private static final int LAST_DATABASE = 15;
     private static final byte LAST_SPACE = 0x1f;
     private static final byte[] PREFIX = HexFormat.of().parseHex("ffe7656b769c01d3");
     private static final int NAME_OFFSET = OVERHEAD_BYTES - Integer.BYTES;

@@ -104,7 +104,7 @@ final class CollectionImport implements AutoCloseable {
     }
 
     private static boolean isHeadWithPages(Bytes key, Bytes value) {
-        return Head.hasPages(key, value) && EntryCount.isOfApplication(UnsafeBytes.array(key));
+        return Head.hasPages(key, value) && HiddenKeys.spaceOf(key) != HiddenKeys.PAGE;
     }
 
     private void start() {
@@ -208,12 +208,13 @@ final class CollectionImport implements AutoCloseable {
                 .put(key, Head.withId(key, head, newId(id)), Importer.optionsFor(expiresAtMillis))
                 .put(owner, ownersWithDetachedPages.getOrDefault(Owner.key(KeySlot.of(key), id), Owner.of(key)))
                 .build();
+        int counted = EntryCount.isOfApplication(UnsafeBytes.array(key)) ? 1 : 0;
         writes.add(
-                1,
+                counted,
                 key.length() + head.length(),
                 target -> target.execute(batch)
                         .thenApply(result -> result.applied()
-                                ? Importer.expired(result.results().get(0))
+                                ? counted * Importer.expired(result.results().get(0))
                                 : 0));
     }
 

@@ -13,9 +13,14 @@ final class EntryCount {
     private boolean hasIntents;
     private boolean hasHiddenEntries;
 
-    /** Returns whether a key is an ordinary key or a key of one of the Redis databases 1 to 15. */
+    /** Returns whether a key is an ordinary key, a key of one of the Redis databases 1 to 15, or a queue. */
     static boolean isOfApplication(byte[] key) {
-        return !ReservedKeys.isSystem(key) || HiddenKeys.isDatabase(ReservedKeys.kindOf(key));
+        return !ReservedKeys.isSystem(key) || holdsApplicationData(ReservedKeys.kindOf(key));
+    }
+
+    /** Returns whether each key of a hidden space stands for something that the application has stored. */
+    static boolean holdsApplicationData(byte space) {
+        return HiddenKeys.isDatabase(space) || space == HiddenKeys.QUEUE;
     }
 
     /**

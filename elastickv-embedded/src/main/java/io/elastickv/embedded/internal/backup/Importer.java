@@ -3,7 +3,6 @@ package io.elastickv.embedded.internal.backup;
 import io.elastickv.api.BackupInfo;
 import io.elastickv.api.Backups.Progress;
 import io.elastickv.api.Batch;
-import io.elastickv.api.BatchResult;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.Expiry;
@@ -32,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,6 +60,11 @@ final class Importer {
 
         int bytes() {
             return key.length() + value.length();
+        }
+
+        /** Returns whether the entry is included in the numbers that the import reports. */
+        boolean isCounted() {
+            return EntryCount.isOfApplication(UnsafeBytes.array(key));
         }
 
         PutOptions options() {
@@ -152,10 +157,11 @@ final class Importer {
 
     /** Checks that the store is empty. Uses a scan because a count would include keys that have just expired. */
     private void checkEmpty(long deadlineNanos) {
-        // The index of a Redis database is also its space, and database 0 consists of the visible keys.
-        int lastSpace = store.isActive(ClusterVersion.THIRD) ? HiddenKeys.LAST_DATABASE : HiddenKeys.VISIBLE;
-        for (int space = 0; space <= lastSpace; space++) {
-            checkEmpty((byte) space, deadlineNanos);
+        checkEmpty(HiddenKeys.VISIBLE, deadlineNanos);
+        for (byte space = 1; HiddenKeys.isSpace(space) && store.isActive(ClusterVersion.THIRD); space++) {
+            if (EntryCount.holdsApplicationData(space)) {
+                checkEmpty(space, deadlineNanos);
+            }
         }
     }
 
@@ -183,19 +189,20 @@ final class Importer {
                 bytes += entriesOfOneSlot.get(to++).bytes();
             }
             List<Entry> entries = List.copyOf(entriesOfOneSlot.subList(from, to));
-            int counted = (int) entries.stream()
-                    .filter(entry -> EntryCount.isOfApplication(UnsafeBytes.array(entry.key())))
-                    .count();
+            int counted = (int) entries.stream().filter(Entry::isCounted).count();
             if (entries.size() == 1) {
                 Entry entry = entries.get(0);
                 writes.add(
                         counted,
                         bytes,
                         target -> target.put(entry.key(), entry.value(), entry.options())
-                                .thenApply(Importer::expired));
+                                .thenApply(result -> expired(entries, List.of(result))));
             } else {
                 Batch batch = batch(entries);
-                writes.add(counted, bytes, target -> target.execute(batch).thenApply(Importer::expired));
+                writes.add(
+                        counted,
+                        bytes,
+                        target -> target.execute(batch).thenApply(result -> expired(entries, result.results())));
             }
             from = to;
         }
@@ -215,8 +222,11 @@ final class Importer {
         return result.version() == 0 ? 1 : 0;
     }
 
-    private static int expired(BatchResult result) {
-        return result.results().stream().mapToInt(Importer::expired).sum();
+    private static int expired(List<Entry> entries, List<WriteResult> results) {
+        return IntStream.range(0, entries.size())
+                .filter(i -> entries.get(i).isCounted())
+                .map(i -> expired(results.get(i)))
+                .sum();
     }
 
     /** Returns whether {@code failure} is permanent, so that a retry would be pointless. */

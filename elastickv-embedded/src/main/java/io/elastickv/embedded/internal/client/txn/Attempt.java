@@ -311,6 +311,13 @@ final class Attempt implements AutoCloseable {
      * conditional on a lock (a fence) that is no longer held.
      */
     CompletableFuture<Boolean> commit() {
+        if (!draft.hasWrites()
+                && draft.fences.isEmpty()
+                && draft.reads.isOfOneShard()
+                && store.isActive(ClusterVersion.THIRD)) {
+            // Only the reads need to be validated, and a query can do that without a log entry.
+            return Futures.guarded(() -> draft.reads.isCurrent(store.until(deadlineNanos)));
+        }
         return Futures.guarded(() -> {
             SlotBatches batches = draft.toBatches();
             return coordinator.commit(batches, draft.allowedOnFullNode).thenApply(result -> {

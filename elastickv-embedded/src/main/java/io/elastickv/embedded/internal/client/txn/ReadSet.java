@@ -323,6 +323,19 @@ final class ReadSet {
         return shard;
     }
 
+    /** Returns whether {@link #isCurrent} can be used, because one shard probably owns all the data that was read. */
+    boolean isOfOneShard() {
+        return shardsByFirstSlot.size() == 1;
+    }
+
+    /** Checks with one linearizable query that none of the data that was read has changed. */
+    CompletableFuture<Boolean> isCurrent(Store store) {
+        ShardReads.Request request = shardsByFirstSlot.firstEntry().getValue().requestCheckOfAll();
+        return store.read(request.query(), TransactionAnswer.class)
+                .thenApply(answer ->
+                        answer instanceof Found found && request.shard().update(request, found) != Verdict.CHANGED);
+    }
+
     /** Adds the conditions that the given keys, and all ranges on which a result depends, have not changed. */
     void requireUnchanged(Collection<Bytes> usedKeys, SlotBatches batches) {
         for (Bytes key : usedKeys) {

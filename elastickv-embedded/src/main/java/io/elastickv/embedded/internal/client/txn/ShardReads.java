@@ -174,6 +174,11 @@ final class ShardReads {
         return request(keys, maxValueBytes, null, true, keys.isEmpty());
     }
 
+    /** Returns a query that only checks all earlier reads. Needs cluster version 3. */
+    Request requestCheckOfAll() {
+        return request(List.of(), 0, null, true, true);
+    }
+
     private Request request(
             List<byte[]> keys,
             int maxValueBytes,

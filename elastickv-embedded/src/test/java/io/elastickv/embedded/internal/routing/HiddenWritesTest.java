@@ -1,0 +1,124 @@
+package io.elastickv.embedded.internal.routing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elastickv.api.Batch;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.Transaction;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.api.internal.HiddenKeys;
+import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.embedded.internal.client.txn.CallExecutor;
+import io.elastickv.embedded.internal.client.txn.Coordinators;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests which writes of hidden keys a node accepts, and which entries function calls add to the log. */
+final class HiddenWritesTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Bytes KEY = Bytes.utf8("key");
+    private static final int SLOT = KeySlot.of(KEY);
+    private static final Bytes HIDDEN = HiddenKeys.of(HiddenKeys.database(1), SLOT, new byte[] {1});
+
+    private StoreFixture node;
+    private KeyValueStore store;
+
+    @BeforeEach
+    void open(@TempDir Path directory) {
+        node = new StoreFixture(directory).open();
+        store = node.store.blocking();
+    }
+
+    @AfterEach
+    void close() {
+        node.close();
+    }
+
+    @Test
+    void hiddenKeysAreWrittenOnlyOnceTheThirdClusterVersionIsActive() {
+        List<CompletableFuture<?>> writes = List.of(
+                store.async().put(HIDDEN, KEY),
+                store.async().execute(Batch.builder().put(HIDDEN, KEY).build()));
+        // Writes to one slot are applied in order, so the hidden key would exist by now if it had been sent.
+        store.put(KEY, KEY);
+        assertThat(store.get(HIDDEN)).isEmpty();
+        assertThat(writes).noneMatch(CompletableFuture::isDone);
+
+        node.router.activated(ClusterVersion.THIRD);
+        writes.forEach(write -> assertThat(write).succeedsWithin(PATIENCE));
+        assertThat(store.get(HIDDEN).map(VersionedValue::value)).contains(KEY);
+    }
+
+    @Test
+    void aFullNodeAcceptsDeletesAndTheTransactionsThatFreeMemory() {
+        node.router.activated(ClusterVersion.THIRD);
+        store.put(HIDDEN, KEY);
+        node.router.fullNodes().set("n1", true);
+        assertThatThrownBy(() -> store.put(HIDDEN, KEY)).isInstanceOf(OverloadedException.class);
+        assertThatThrownBy(() -> rewrite(false)).isInstanceOf(OverloadedException.class);
+
+        rewrite(true);
+        assertThat(store.get(HIDDEN).map(VersionedValue::value)).contains(Bytes.empty());
+        assertThat(store.delete(HIDDEN)).isTrue();
+    }
+
+    private void rewrite(boolean freesMemory) {
+        store.transact(List.of(HIDDEN), transaction -> {
+            if (freesMemory) {
+                NodeInternals.allowOnFullNode(transaction);
+            }
+            transaction.put(HIDDEN, Bytes.empty());
+            return true;
+        });
+    }
+
+    @Test
+    void aFunctionCallThatOnlyReadsAddsNothingToTheLog() {
+        node.router.activated(ClusterVersion.THIRD);
+        store.put(HIDDEN, KEY);
+        long applied = replica().appliedIndex();
+        assertThat(call(transaction -> transaction.get(HIDDEN).orElseThrow())).isEqualTo(KEY);
+        assertThat(replica().appliedIndex()).isEqualTo(applied);
+    }
+
+    @Test
+    void aFunctionCallThatOnlyReadsRunsAgainIfItsReadsAreOutdated() {
+        node.router.activated(ClusterVersion.THIRD);
+        store.put(HIDDEN, KEY);
+        AtomicBoolean first = new AtomicBoolean(true);
+        Bytes result = call(transaction -> {
+            Bytes value = transaction.get(HIDDEN).orElseThrow();
+            if (first.getAndSet(false)) {
+                store.async().put(HIDDEN, Bytes.empty()).join();
+            }
+            return value;
+        });
+        assertThat(result).isEqualTo(Bytes.empty());
+    }
+
+    private ShardStateMachine replica() {
+        return Objects.requireNonNull(node.store.localReplica(SLOT));
+    }
+
+    private Bytes call(Function<Transaction, Bytes> body) {
+        return new CallExecutor(node.store, new Coordinators(node.clock::wallMillis))
+                .callFunction(node.store, List.of(KEY), null, body, 0, true, task -> new Thread(task).start(), false)
+                .join()
+                .value();
+    }
+}
