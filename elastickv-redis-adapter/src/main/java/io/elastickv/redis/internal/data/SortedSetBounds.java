@@ -1,0 +1,53 @@
+package io.elastickv.redis.internal.data;
+
+import io.elastickv.api.internal.collection.SortedSetValue;
+import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.Invocation;
+import java.util.Arrays;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+
+/** The ways to give the two ends of a range in a sorted set. Each way resolves the ends to positions in O(log n). */
+enum SortedSetBounds {
+    /** The ends are inclusive indexes. */
+    RANK,
+    /** The ends are scores, which are exclusive after an opening parenthesis. */
+    SCORE,
+    /** The ends are members, which are inclusive after {@code [} and exclusive after {@code (}, or else - and +. */
+    LEX;
+
+    /**
+     * Parses two arguments, and returns a function that finds the positions between both ends.
+     *
+     * @throws CommandException if an argument is invalid
+     */
+    Function<SortedSetValue, IndexRange> parse(Invocation in, int lowIndex, int highIndex) {
+        if (this == RANK) {
+            long start = in.integer(lowIndex);
+            long stop = in.integer(highIndex);
+            return set -> IndexRange.of(start, stop, set.size());
+        }
+        ToLongFunction<SortedSetValue> from = end(in.raw(lowIndex), false);
+        ToLongFunction<SortedSetValue> to = end(in.raw(highIndex), true);
+        return set -> IndexRange.between(from.applyAsLong(set), to.applyAsLong(set));
+    }
+
+    /** Returns a function that counts the members before the lower end, or before and within the upper end. */
+    private ToLongFunction<SortedSetValue> end(byte[] argument, boolean upper) {
+        int prefix = argument.length == 0 ? 0 : argument[0];
+        boolean exclusive = prefix == '(';
+        boolean afterEqual = upper != exclusive;
+        if (this == SCORE) {
+            double score = Scores.parseBound(argument, exclusive ? 1 : 0);
+            return set -> set.rankOfScore(score, afterEqual);
+        }
+        if (exclusive || prefix == '[') {
+            byte[] member = Arrays.copyOfRange(argument, 1, argument.length);
+            return set -> set.rankOfMember(member, afterEqual);
+        }
+        if ((prefix == '-' || prefix == '+') && (argument.length == 1 || argument[1] == 0)) {
+            return set -> prefix == '-' ? 0 : set.size();
+        }
+        throw new CommandException("ERR min or max not valid string range item");
+    }
+}
