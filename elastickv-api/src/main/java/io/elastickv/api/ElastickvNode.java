@@ -80,6 +80,20 @@ public interface ElastickvNode extends AutoCloseable {
     }
 
     /**
+     * Returns the topic with the given name. A topic does not have to be created first, and the same name refers to the
+     * same topic on every node.
+     *
+     * @param <T> the type of the messages
+     * @param name the name of the topic, which is also the name of the Redis channel with the same messages
+     * @param messages the codec that converts messages to and from bytes
+     * @return the topic
+     * @throws InvalidRequestException if the name is empty or too long
+     */
+    default <T> Topic<T> topic(String name, Codec<T> messages) {
+        throw new UnsupportedOperationException("topic");
+    }
+
+    /**
      * Returns a watch for changes to one key of the store.
      *
      * @param key the key to watch

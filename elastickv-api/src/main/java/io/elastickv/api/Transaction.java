@@ -231,6 +231,21 @@ public interface Transaction {
     }
 
     /**
+     * Publishes a message if the transaction commits. The messages of one topic arrive in the order of these calls.
+     * Each topic counts as one key towards {@link #MAX_KEYS}, and each message counts towards {@link #MAX_BYTES}.
+     *
+     * @param <T> the type of the topic's messages
+     * @param topic a topic obtained from {@link ElastickvNode#topic}
+     * @param message the message
+     * @throws InvalidRequestException if the message exceeds {@link Topic#MAX_MESSAGE_BYTES}
+     * @throws IllegalArgumentException if the topic was not obtained from a node
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default <T> void publish(Topic<T> topic, T message) {
+        throw new UnsupportedOperationException("publish");
+    }
+
+    /**
      * Makes the commit depend on a lock, permit or leadership. If the lock, permit or leadership is not held when the
      * transaction commits, nothing is written and {@link KeyValueStore#transact} throws
      * {@link InvalidRequestException}.

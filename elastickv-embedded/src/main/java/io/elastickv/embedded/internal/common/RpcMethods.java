@@ -140,5 +140,8 @@ public final class RpcMethods {
     /** Asks a node for its memory use and for the subscribers of its watches. */
     public static final int NODE_REPORT = 49;
 
+    /** Counts or lists a node's subscriptions, or announces the setting for keyspace notifications. */
+    public static final int SUBSCRIPTIONS = 50;
+
     private RpcMethods() {}
 }

@@ -44,10 +44,12 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin {
         this.store = services.store();
         this.inventory = services.inventory();
         this.control = control;
-        inventory.setReachableNodes(() -> nodes.get().stream()
+        Supplier<List<String>> reachable = () -> nodes.get().stream()
                 .filter(node -> node.state() == NodeInfo.State.UP)
                 .map(NodeInfo::name)
-                .toList());
+                .toList();
+        inventory.setReachableNodes(reachable);
+        services.messages.setReachableNodes(reachable);
     }
 
     @Override

@@ -10,11 +10,13 @@ import io.elastickv.api.Functions;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.NodeStatistics;
 import io.elastickv.api.PartitionedMap;
+import io.elastickv.api.Topic;
 import io.elastickv.api.Watch;
+import io.elastickv.api.internal.MessageBus;
 import io.elastickv.api.internal.NodeInternals;
 
 /** Implements the parts of {@link ElastickvNode} that do not depend on the replication engine. */
-public abstract class AbstractNode implements ElastickvNode, NodeInternals.Provider {
+public abstract class AbstractNode implements ElastickvNode, NodeInternals.Provider, MessageBus.Provider {
 
     /** Creates a node. */
     protected AbstractNode() {}
@@ -36,6 +38,16 @@ public abstract class AbstractNode implements ElastickvNode, NodeInternals.Provi
     public <P, S, V> PartitionedMap<P, S, V> partitionedMap(
             String name, Codec<P> partitionKeys, Codec<S> sortKeys, Codec<V> values) {
         return services().partitionedMap(name, partitionKeys, sortKeys, values);
+    }
+
+    @Override
+    public <T> Topic<T> topic(String name, Codec<T> messages) {
+        return services().messages.topic(name, messages);
+    }
+
+    @Override
+    public MessageBus messages() {
+        return services().messages;
     }
 
     @Override

@@ -21,6 +21,7 @@ import io.elastickv.embedded.internal.client.map.MapServices;
 import io.elastickv.embedded.internal.client.map.SizeBounds;
 import io.elastickv.embedded.internal.client.map.StoreMap;
 import io.elastickv.embedded.internal.client.map.StorePartitionedMap;
+import io.elastickv.embedded.internal.client.topic.NodeMessages;
 import io.elastickv.embedded.internal.client.txn.CallExecutor;
 import io.elastickv.embedded.internal.client.txn.Coordinators;
 import io.elastickv.embedded.internal.client.txn.Resolver;
@@ -60,6 +61,7 @@ public final class NodeServices {
     final NodeInternals internals;
     final ServiceContext context;
     final LocalStatistics statistics;
+    final NodeMessages messages;
     private final Coordinators coordinators;
     private final Store store;
     private final BackupService backups;
@@ -96,6 +98,7 @@ public final class NodeServices {
         Executor threads = callbacks.own();
         Store background = store.completingOn(threads);
         this.polls = new ChangePolls(background, callbacks.listening(), context.clusterId());
+        this.messages = new NodeMessages(self, store, polls, context.rpc(), threads, callbacks.listening());
         this.maps = new MapServices(
                 polls, backups, executor, new SizeBounds(self, background), threads, callbacks.functions());
         this.coordination = new NodeCoordination(

@@ -1,6 +1,8 @@
 package io.elastickv.embedded.internal.servicestate;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.internal.HiddenKeys;
+import io.elastickv.api.internal.Message;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.BlockWatchCommand;
 import io.elastickv.embedded.internal.command.ChangePosition;
@@ -68,6 +70,8 @@ public final class Feeds {
     private static final int MAX_BUFFERING_HISTORIES = 128;
 
     private static final byte[] NO_VALUE = {};
+
+    private static final KeySelector EXPIRATION_SWITCH = new KeySelector(Message.expirationSwitch(), false);
 
     private final SystemEntries entries;
     private final Waiters waiters;
@@ -284,12 +288,26 @@ public final class Feeds {
         if (feeds.isEmpty() || !ReservedKeys.isWatchable(key)) {
             return;
         }
+        if (kind == KeyChange.Kind.EXPIRE) {
+            publishExpiration(slot, key);
+        }
         ChangePosition position = nextPosition(slot);
         KeyChange change = new KeyChange(position, kind, key, value);
         withoutPrevious.forEachHistoryOf(slot, key, history -> pending.add(history, change));
         if (!withPrevious.isEmpty()) {
             pending.addWithPrevious(
                     historiesWithPrevious(slot, key), new KeyChange(position, kind, key, value, previous));
+        }
+    }
+
+    /** Publishes the message for an expired key of a Redis database, if a node has asked for these messages. */
+    private void publishExpiration(int slot, byte[] key) {
+        Feed request = withoutPrevious.get(EXPIRATION_SWITCH);
+        byte space = HiddenKeys.spaceOf(key);
+        if (request != null
+                && request.at(slot) != null
+                && (space == HiddenKeys.VISIBLE || HiddenKeys.isDatabase(space))) {
+            changed(slot, KeyChange.Kind.PUT, Message.keyBytesOf(slot), Message.encodeExpiration(key), null);
         }
     }
 

@@ -6,10 +6,14 @@ import io.elastickv.api.Expiry;
 import io.elastickv.api.Fence;
 import io.elastickv.api.KeyInfo;
 import io.elastickv.api.KeyRange;
+import io.elastickv.api.Topic;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.VersionedValue;
+import io.elastickv.api.internal.HiddenKeys;
+import io.elastickv.api.internal.Message;
 import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.api.internal.Wrapper;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.StoreRange;
@@ -51,6 +55,10 @@ final class DraftTransaction implements Transaction, NodeInternals.InternalTrans
     private final CallSize size;
     private final Map<Bytes, Draft.Write> writes = new LinkedHashMap<>();
     private final Map<Bytes, Bytes> tombstones = new LinkedHashMap<>();
+
+    /** The messages to publish, with their hidden keys. Unlike other tombstones, messages do not replace each other. */
+    private final List<Map.Entry<Bytes, Bytes>> messages = new ArrayList<>(0);
+
     private final Set<Fence> fences = new LinkedHashSet<>();
     private final Map<TransactionalMap<?, ?>, Integer> putsByMap = new LinkedHashMap<>();
     private boolean allowedOnFullNode;
@@ -275,7 +283,21 @@ final class DraftTransaction implements Transaction, NodeInternals.InternalTrans
         ApiMapping.checkValue(tombstone);
         use(key, tombstone.length());
         delete(key);
-        tombstones.put(key, tombstone);
+        if (HiddenKeys.spaceOf(key) == HiddenKeys.MESSAGE) {
+            messages.add(Map.entry(key, tombstone));
+        } else {
+            tombstones.put(key, tombstone);
+        }
+    }
+
+    @Override
+    @SuppressWarnings("unchecked")
+    public <T> void publish(Topic<T> topic, T message) {
+        if (!(Wrapper.unwrap(topic) instanceof Message.Source<?> source)) {
+            throw new IllegalArgumentException("the topic was not obtained from a node; use ElastickvNode.topic");
+        }
+        Message encoded = ((Message.Source<T>) source).forTransaction(message);
+        encoded.publishIn(this, encoded.slot());
     }
 
     private void write(Bytes key, Draft.Write write) {
@@ -316,6 +338,7 @@ final class DraftTransaction implements Transaction, NodeInternals.InternalTrans
         }
         writes.clear();
         tombstones.clear();
+        messages.clear();
         fences.clear();
         putsByMap.clear();
     }
@@ -328,6 +351,8 @@ final class DraftTransaction implements Transaction, NodeInternals.InternalTrans
     void end() {
         ended = true;
         long wallMillis = attempt.wallMillis();
+        messages.forEach(message -> draft.add(
+                message.getKey(), new Draft.Write(message.getValue(), ExpiryChange.NEVER, 0, false), wallMillis));
         tombstones.forEach(
                 (key, value) -> draft.add(key, new Draft.Write(value, ExpiryChange.NEVER, 0, false), wallMillis));
         writes.forEach((key, write) -> draft.add(

@@ -146,7 +146,11 @@ public final class ChangePolls {
      * changes of these keys yet is first asked to record them.
      */
     CompletableFuture<Cursor> now(Store store, KeySelector keys) {
-        SlotRange watched = slotsOf(keys);
+        return now(store, keys, slotsOf(keys));
+    }
+
+    /** Like {@link #now(Store, KeySelector)}, but the cursor covers only the given slots. */
+    CompletableFuture<Cursor> now(Store store, KeySelector keys, SlotRange watched) {
         return Futures.all(store.byOwner(watched.first(), watched.last()).stream()
                         .map(slots -> latestPositions(store, keys, slots.first(), slots.last(), new ArrayList<>())))
                 .thenApply(all -> {

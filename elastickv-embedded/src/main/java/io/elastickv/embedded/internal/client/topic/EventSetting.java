@@ -1,0 +1,122 @@
+package io.elastickv.embedded.internal.client.topic;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.internal.HiddenKeys;
+import io.elastickv.api.internal.KeyspaceEvents;
+import io.elastickv.api.internal.Message;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.ThirdVersion;
+import io.elastickv.embedded.internal.client.watch.ChangePolls;
+import io.elastickv.embedded.internal.client.watch.WatchPosition;
+import io.elastickv.embedded.internal.common.Futures;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A node's copy of the cluster-wide setting for keyspace notifications. The setting is a hidden entry. Nodes do not
+ * watch the entry, because a watch would cost queries even though most clusters never use the setting. Instead, the
+ * node that changes the entry announces the change, and every node passes a new announcement on. Thread-safe.
+ */
+final class EventSetting {
+    private static final Logger LOG = LoggerFactory.getLogger(EventSetting.class);
+    private static final long RETRY_NANOS = 1_000_000_000L;
+
+    private final Store store;
+    private final ChangePolls polls;
+    private final Peers peers;
+    private final AtomicBoolean refreshing = new AtomicBoolean();
+    private volatile boolean refreshWanted;
+    private volatile KeyspaceEvents current = KeyspaceEvents.NONE;
+
+    /** The version of the entry that {@link #current} came from. */
+    private long version;
+
+    EventSetting(Store store, ChangePolls polls, Peers peers) {
+        this.store = store;
+        this.polls = polls;
+        this.peers = peers;
+    }
+
+    private static Bytes key() {
+        return HiddenKeys.of(HiddenKeys.SETTING, 0, "notify-keyspace-events".getBytes(UTF_8));
+    }
+
+    KeyspaceEvents current() {
+        return current;
+    }
+
+    /** Stores a new setting and announces it. */
+    CompletableFuture<Boolean> write(Store caller, KeyspaceEvents events) {
+        return ThirdVersion.await(caller)
+                .thenCompose(active -> caller.async().put(key(), Bytes.utf8(events.toString())))
+                .thenCompose(written -> adopt(new PeerRequest.Setting(written, events.toString())))
+                .thenCompose(announced -> requestExpirations(caller));
+    }
+
+    /** Uses a setting on this node at once, and keeps trying to store it. */
+    void configure(KeyspaceEvents events) {
+        current = events;
+        untilDone(() -> write(store, events), () -> {});
+    }
+
+    /** Adopts a setting and passes it on to the other nodes, unless this node already knows it or a later setting. */
+    CompletableFuture<Boolean> adopt(PeerRequest.Setting setting) {
+        KeyspaceEvents events = KeyspaceEvents.parse(setting.letters());
+        synchronized (this) {
+            if (setting.version() <= version) {
+                return completedFuture(false);
+            }
+            version = setting.version();
+            current = events;
+        }
+        return peers.ask(setting, answer -> true).thenApply(answers -> true);
+    }
+
+    /** Reads the stored setting, in case this node has missed an announcement. Concurrent calls share one read. */
+    void refresh() {
+        refreshWanted = true;
+        if (refreshing.compareAndSet(false, true)) {
+            refreshWanted = false;
+            untilDone(this::read, () -> {
+                refreshing.set(false);
+                if (refreshWanted) {
+                    refresh();
+                }
+            });
+        }
+    }
+
+    private CompletableFuture<Boolean> read() {
+        return ThirdVersion.await(store)
+                .thenCompose(active -> store.async().get(key()))
+                .thenCompose(found -> found.map(entry -> adopt(new PeerRequest.Setting(
+                                entry.version(), entry.value().toUtf8())))
+                        .orElse(completedFuture(false)));
+    }
+
+    private void untilDone(Supplier<CompletableFuture<Boolean>> attempt, Runnable then) {
+        Futures.consume(Futures.guarded(attempt), done -> then.run(), failure -> {
+            LOG.debug("the setting for keyspace notifications is not available; retrying", failure);
+            if (!store.hasEnded()) {
+                store.after(RETRY_NANOS, () -> untilDone(attempt, then));
+            }
+        });
+    }
+
+    /**
+     * Asks all shards to publish the expiry of keys, if the setting selects these events. The request is a watch
+     * registration, so it lapses unless it is repeated every few minutes.
+     */
+    CompletableFuture<Boolean> requestExpirations(Store caller) {
+        return current.reportsExpirations()
+                ? WatchPosition.read(polls, caller, Message.expirationSwitch(), MessageStream.ALL_SLOTS)
+                        .thenApply(position -> true)
+                : completedFuture(false);
+    }
+}

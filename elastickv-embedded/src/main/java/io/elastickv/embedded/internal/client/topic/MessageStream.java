@@ -1,0 +1,122 @@
+package io.elastickv.embedded.internal.client.topic;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Change;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.SlotRange;
+import io.elastickv.api.Watch;
+import io.elastickv.api.internal.HiddenKeys;
+import io.elastickv.api.internal.Message;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.ThirdVersion;
+import io.elastickv.embedded.internal.client.watch.ChangePolls;
+import io.elastickv.embedded.internal.client.watch.Decoder;
+import io.elastickv.embedded.internal.client.watch.KeyWatch;
+import io.elastickv.embedded.internal.client.watch.WatchPosition;
+import io.elastickv.embedded.internal.common.Futures;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The single watch through which a node receives the messages of all channels. The watch starts with the first
+ * subscription. The watch stops only when a periodic check finds no subscription, so clients that subscribe and
+ * unsubscribe frequently do not restart it each time. Thread-safe.
+ */
+final class MessageStream {
+    static final SlotRange ALL_SLOTS = new SlotRange(0, KeySlot.COUNT - 1);
+
+    private static final Logger LOG = LoggerFactory.getLogger(MessageStream.class);
+    private static final Bytes PREFIX = HiddenKeys.prefix(HiddenKeys.MESSAGE);
+    private static final long CHECK_NANOS = 30_000_000_000L;
+
+    private final Store store;
+    private final ChangePolls polls;
+    private final Executor executor;
+    private final Subscriptions subscriptions;
+    private final EventSetting setting;
+
+    /** Completes when the watch has started. Null while the watch is neither running nor starting. */
+    private @Nullable CompletableFuture<Boolean> started;
+
+    MessageStream(
+            Store store, ChangePolls polls, Executor executor, Subscriptions subscriptions, EventSetting setting) {
+        this.store = store;
+        this.polls = polls;
+        this.executor = executor;
+        this.subscriptions = subscriptions;
+        this.setting = setting;
+    }
+
+    /**
+     * Starts the watch if necessary, and then reads the position after the latest messages of some slots. The caller
+     * must have added a subscription first, because the watch could otherwise stop at any time.
+     */
+    CompletableFuture<WatchPosition> position(Store caller, SlotRange slots) {
+        return ensureStarted(caller).thenCompose(running -> read(caller, slots));
+    }
+
+    private CompletableFuture<WatchPosition> read(Store caller, SlotRange slots) {
+        return WatchPosition.read(polls, caller, PREFIX.toByteArray(), slots);
+    }
+
+    private synchronized CompletableFuture<Boolean> ensureStarted(Store caller) {
+        if (started == null || started.isCompletedExceptionally()) {
+            started = ThirdVersion.await(caller)
+                    .thenCompose(active -> read(caller, ALL_SLOTS))
+                    .thenApply(this::listenFrom);
+        }
+        return started;
+    }
+
+    private boolean listenFrom(WatchPosition position) {
+        Watch.Registration registration = new KeyWatch<>(polls, store, PREFIX, false, Decoder.INVALIDATIONS)
+                .on(executor)
+                .from(position.cursor())
+                .continueOnError((change, failure) -> {
+                    LOG.error("A message could not be read. All subscribers are notified of a gap.", failure);
+                    subscriptions.gap();
+                })
+                .listen(new Reader()::read);
+        store.after(CHECK_NANOS, () -> check(registration));
+        return true;
+    }
+
+    private synchronized void check(Watch.Registration registration) {
+        if (subscriptions.isEmpty() || store.hasEnded()) {
+            registration.close();
+            started = null;
+        } else {
+            Futures.ignore(setting.requestExpirations(store), "renewing the request for expiry notifications");
+            store.after(CHECK_NANOS, () -> check(registration));
+        }
+    }
+
+    /** Converts the events of one watch to messages and gaps. */
+    private final class Reader {
+        private boolean reset;
+
+        void read(Change<Bytes, Bytes> change) {
+            // A watch chooses its new position only after the RESET event. The gap is reported with the following
+            // event, so that subscriptions that began in between are notified too.
+            if (reset) {
+                subscriptions.gap();
+            }
+            reset = change.kind() == Change.Kind.RESET;
+            if (change.kind() == Change.Kind.PUT) {
+                int slot = KeySlot.of(Objects.requireNonNull(change.key()));
+                Message message = Message.decode(Objects.requireNonNull(change.value()));
+                if (message.kind() == Message.Kind.EXPIRATION) {
+                    setting.current()
+                            .messages('x', "expired", message.channel())
+                            .forEach(notification -> subscriptions.deliver(notification, slot, change.version()));
+                } else {
+                    subscriptions.deliver(message, slot, change.version());
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,191 @@
+package io.elastickv.embedded.internal.client.topic;
+
+import io.elastickv.api.Batch;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codec;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.SlotRange;
+import io.elastickv.api.Topic;
+import io.elastickv.api.internal.KeyspaceEvents;
+import io.elastickv.api.internal.Message;
+import io.elastickv.api.internal.MessageBus;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.ThirdVersion;
+import io.elastickv.embedded.internal.client.watch.ChangePolls;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.transport.Responder;
+import io.elastickv.embedded.internal.transport.Rpc;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Implements {@link MessageBus}, and creates the topics of a node. */
+public final class NodeMessages implements MessageBus {
+    private final Store store;
+    private final Store background;
+    private final Executor listeners;
+    private final Subscriptions subscriptions = new Subscriptions();
+    private final Peers peers;
+    private final EventSetting setting;
+    private final MessageStream stream;
+
+    /**
+     * Creates the service and registers its RPC handler.
+     *
+     * @param threads runs the service's own work
+     * @param listeners runs the application's listeners
+     */
+    public NodeMessages(String self, Store store, ChangePolls polls, Rpc rpc, Executor threads, Executor listeners) {
+        this.store = store;
+        this.background = store.completingOn(threads);
+        this.listeners = listeners;
+        this.peers = new Peers(self, rpc);
+        this.setting = new EventSetting(background, polls, peers);
+        this.stream = new MessageStream(background, polls, threads, subscriptions, setting);
+        rpc.register(RpcMethods.SUBSCRIPTIONS, (from, payload, responder) -> {
+            PeerRequest request = ByteReader.decode("a request about subscriptions", payload, PeerRequest::read);
+            threads.execute(() -> answer(request, responder));
+        });
+    }
+
+    /** Sets the source of the names of the nodes that are currently connected. */
+    public void setReachableNodes(Supplier<List<String>> nodes) {
+        peers.setNodes(nodes);
+    }
+
+    /** Returns the topic with the given name. */
+    public <T> Topic<T> topic(String name, Codec<T> codec) {
+        return new StoreTopic<>(store, this, listeners, name, codec);
+    }
+
+    /** Returns the number of this node's Java and Redis subscribers for each topic. Patterns are not included. */
+    public Map<String, Integer> subscribersByTopic() {
+        return subscriptions.byTopic();
+    }
+
+    private void answer(PeerRequest request, Responder responder) {
+        if (request instanceof PeerRequest.Count count) {
+            long[] counts = countHere(count);
+            responder.reply(ByteWriter.encode(out -> Arrays.stream(counts).forEach(out::putVarint)));
+        } else if (request instanceof PeerRequest.Names list) {
+            List<Bytes> names = subscriptions.names(list.scope());
+            responder.reply(ByteWriter.encode(out -> PeerRequest.writeNames(out, names)));
+        } else {
+            Futures.ignore(
+                    setting.adopt((PeerRequest.Setting) request).thenRun(() -> responder.reply(new byte[0])),
+                    "adopting the setting for keyspace notifications");
+        }
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> publish(List<Message> messages, Duration timeout) {
+        return publish(background.withTimeout(timeout), messages);
+    }
+
+    static CompletableFuture<@Nullable Void> publish(Store caller, List<Message> messages) {
+        Bytes key = Message.keyOf(messages.get(0).slot());
+        Batch.Builder batch = Batch.builder();
+        messages.forEach(message -> batch.put(key, message.encode()));
+        Batch commit = batch.delete(key).build();
+        return ThirdVersion.await(caller)
+                .thenCompose(active -> caller.async().execute(commit))
+                .thenAccept(result -> {});
+    }
+
+    @Override
+    public Subscription subscribe(
+            Scope scope, Bytes name, @Nullable Predicate<Bytes> matcher, Receiver receiver, Duration timeout) {
+        return subscribe(background.withTimeout(timeout), scope, name, matcher, receiver);
+    }
+
+    Subscription subscribe(
+            Store caller, Scope scope, Bytes name, @Nullable Predicate<Bytes> matcher, Receiver receiver) {
+        Subscriptions.Entry entry = new Subscriptions.Entry(scope, name, matcher, receiver);
+        subscriptions.add(entry);
+        boolean anySlot = scope == Scope.PATTERN || KeyspaceEvents.isChannel(name);
+        SlotRange slots = anySlot ? MessageStream.ALL_SLOTS : new SlotRange(KeySlot.of(name), KeySlot.of(name));
+        CompletableFuture<@Nullable Void> registered = Futures.guarded(() -> stream.position(caller, slots))
+                .thenAccept(position -> subscriptions.start(entry, position))
+                .thenCompose(started ->
+                        anySlot ? setting.requestExpirations(caller) : CompletableFuture.completedFuture(false))
+                .whenComplete((done, failure) -> {
+                    if (failure != null) {
+                        subscriptions.remove(entry);
+                    }
+                })
+                .thenAccept(done -> {});
+        return new Subscription() {
+            @Override
+            public CompletableFuture<@Nullable Void> registered() {
+                return registered;
+            }
+
+            @Override
+            public void close() {
+                subscriptions.remove(entry);
+            }
+        };
+    }
+
+    @Override
+    public CompletableFuture<long[]> count(Scope scope, List<Bytes> names, boolean withPatterns) {
+        PeerRequest.Count request = new PeerRequest.Count(scope, withPatterns, names);
+        long[] counts = countHere(request);
+        return peers.ask(request, in -> in.getList(counts.length, in::getVarint))
+                .thenApply(answers -> {
+                    answers.forEach(answer -> Arrays.setAll(counts, i -> counts[i] + answer.get(i)));
+                    return counts;
+                });
+    }
+
+    private long[] countHere(PeerRequest.Count request) {
+        return request.names().stream()
+                .mapToLong(name -> subscriptions.count(request.scope(), name, request.withPatterns()))
+                .toArray();
+    }
+
+    @Override
+    public CompletableFuture<SortedSet<Bytes>> names(Scope scope) {
+        SortedSet<Bytes> names = new TreeSet<>(subscriptions.names(scope));
+        return peers.ask(new PeerRequest.Names(scope), PeerRequest::readNames).thenApply(answers -> {
+            answers.forEach(names::addAll);
+            return names;
+        });
+    }
+
+    @Override
+    public int localNames(Scope scope) {
+        return subscriptions.nameCount(scope);
+    }
+
+    @Override
+    public KeyspaceEvents keyspaceEvents() {
+        return setting.current();
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> storeKeyspaceEvents(KeyspaceEvents events, Duration timeout) {
+        return setting.write(background.withTimeout(timeout), events).thenAccept(done -> {});
+    }
+
+    @Override
+    public void configureKeyspaceEvents(KeyspaceEvents events) {
+        setting.configure(events);
+    }
+
+    @Override
+    public void refreshKeyspaceEvents() {
+        setting.refresh();
+    }
+}
