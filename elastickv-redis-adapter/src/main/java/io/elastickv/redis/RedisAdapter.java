@@ -4,6 +4,8 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Limits;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.KeyspaceEvents;
+import io.elastickv.api.internal.MessageBus;
 import io.elastickv.api.internal.Placeholders;
 import io.elastickv.redis.internal.acl.Rules;
 import io.elastickv.redis.internal.acl.User;
@@ -95,6 +97,7 @@ public final class RedisAdapter implements AutoCloseable {
         private int maxClients = 10_000;
         private int threads = Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors()));
         private int maxPipeline = 512;
+        private @Nullable KeyspaceEvents keyspaceEvents;
         private long maxUnreadBytes =
                 Math.max(MAX_REQUEST_BYTES / 2, Runtime.getRuntime().maxMemory() / 16);
         private InstantSource clock = InstantSource.system();
@@ -335,6 +338,24 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
+         * Selects the keyspace notifications, like Redis's setting {@code notify-keyspace-events}. The setting applies
+         * to the whole cluster, and starting this adapter replaces the cluster's previous value. By default, the
+         * adapter leaves the value unchanged. A new cluster publishes no notifications.
+         *
+         * @param value the letters that select the events, such as {@code Egx}, or an empty string for no events
+         * @return this builder
+         * @throws IllegalArgumentException if the value contains a letter that Redis does not define
+         */
+        public Builder notifyKeyspaceEvents(String value) {
+            try {
+                keyspaceEvents = KeyspaceEvents.parse(Objects.requireNonNull(value, "notifyKeyspaceEvents"));
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException("notifyKeyspaceEvents = " + value + ": " + e.getMessage(), e);
+            }
+            return this;
+        }
+
+        /**
          * Binds the port and starts serving clients.
          *
          * @return the running adapter, which the caller must close
@@ -353,7 +374,7 @@ public final class RedisAdapter implements AutoCloseable {
                                 + " of them. To keep both a password and rules, put the password into the user's"
                                 + " rules");
             }
-            return new RedisAdapter(new RedisServer(
+            RedisAdapter adapter = new RedisAdapter(new RedisServer(
                     node,
                     new RedisServer.Config(
                             host,
@@ -371,6 +392,11 @@ public final class RedisAdapter implements AutoCloseable {
                             READ_PATIENCE,
                             new RequestParser.Limits(MAX_STRING_BYTES, MAX_ARGUMENTS, MAX_REQUEST_BYTES),
                             clock)));
+            KeyspaceEvents events = keyspaceEvents;
+            if (events != null) {
+                MessageBus.find(node).ifPresent(bus -> bus.configureKeyspaceEvents(events));
+            }
+            return adapter;
         }
 
         private static Duration atLeastAMillisecond(String name, Duration value) {

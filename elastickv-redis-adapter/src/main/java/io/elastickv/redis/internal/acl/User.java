@@ -38,6 +38,8 @@ public final class User {
     private final List<String> commands;
 
     private final Map<String, Boolean> decided = new ConcurrentHashMap<>();
+    private final List<Glob> channelPatterns;
+    private final boolean allChannels;
     private final boolean allKeys;
     private final boolean unrestricted;
 
@@ -54,6 +56,10 @@ public final class User {
         this.noPassword = noPassword;
         this.hashes = List.copyOf(hashes);
         this.channels = List.copyOf(channels);
+        this.channelPatterns = channels.stream()
+                .map(rule -> Glob.of(rule.substring(1).getBytes(ISO_8859_1), false))
+                .toList();
+        this.allChannels = channels.contains("&*");
         this.commands = List.copyOf(commands);
         patterns.forEach(
                 (text, access) -> keys.add(new KeyPattern(text, Glob.of(text.getBytes(ISO_8859_1), false), access)));
@@ -76,7 +82,7 @@ public final class User {
         return noPassword;
     }
 
-    /** Returns whether the user may run all commands on all keys, in which case permission checks can be skipped. */
+    /** Returns whether the user may run all commands on all keys. Channels have separate rules. */
     public boolean unrestricted() {
         return unrestricted;
     }
@@ -147,6 +153,24 @@ public final class User {
         return false;
     }
 
+    /** Returns whether the user may use all channels. */
+    public boolean allChannels() {
+        return allChannels;
+    }
+
+    /**
+     * Returns whether the user may publish or subscribe to a channel.
+     *
+     * @param isPattern whether the name is a pattern for {@code PSUBSCRIBE}. As in Redis, a pattern is allowed only if
+     *     it equals one of the user's patterns, or if the user may use all channels.
+     */
+    public boolean mayUseChannel(byte[] name, boolean isPattern) {
+        return allChannels
+                || (isPattern
+                        ? channels.contains("&" + new String(name, ISO_8859_1))
+                        : channelPatterns.stream().anyMatch(pattern -> pattern.matches(name)));
+    }
+
     /** Returns the user's flags in the format of {@code ACL GETUSER}. */
     public List<String> flags() {
         String state = on ? "on" : "off";
@@ -168,10 +192,7 @@ public final class User {
         return allKeys ? "~*" : keys.stream().map(KeyPattern::rule).collect(Collectors.joining(" "));
     }
 
-    /**
-     * Returns the channel rules in the format of {@code ACL GETUSER}. These rules have no effect, because the adapter
-     * has no channels.
-     */
+    /** Returns the channel rules in the format of {@code ACL GETUSER}. */
     public String channelRules() {
         return String.join(" ", channels);
     }

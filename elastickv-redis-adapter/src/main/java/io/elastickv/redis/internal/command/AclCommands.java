@@ -142,10 +142,14 @@ final class AclCommands {
         }
         CommandSpec spec = table.resolve(arguments);
         byte[] key = Permissions.forbiddenKey(user, spec, arguments);
+        byte[] channel = Permissions.forbiddenChannel(user, spec, arguments);
         if (!Permissions.mayRun(user, spec)) {
             call.reply(bulk("This user has no permissions to run the '" + spec.fullName() + "' command"));
         } else if (key != null) {
             call.reply(bulk("This user has no permissions to access the '" + new String(key, ISO_8859_1) + "' key"));
+        } else if (channel != null) {
+            call.reply(bulk(
+                    "This user has no permissions to access the '" + new String(channel, ISO_8859_1) + "' channel"));
         } else {
             call.reply(Replies.OK);
         }
@@ -173,9 +177,10 @@ final class AclCommands {
     }
 
     /**
-     * Reloads the ACL file and disconnects the clients whose accounts the reload has revoked. One client is exempt: the
-     * sender of {@code ACL LOAD} stays connected, so that it receives the reply. If the sender's account was revoked,
-     * the sender cannot run any further commands with that account.
+     * Reloads the ACL file and disconnects the clients whose accounts the reload has revoked, as well as the
+     * subscribers that have lost a channel. One client with a revoked account is exempt: the sender of {@code ACL LOAD}
+     * stays connected, so that it receives the reply. If the sender's account was revoked, the sender cannot run any
+     * further commands with that account.
      */
     private Reply loadFor(ClientState sender) {
         try {
@@ -187,6 +192,8 @@ final class AclCommands {
             User user = client.user();
             if (user != null && !user.on() && client.id() != sender.id()) {
                 client.kill();
+            } else {
+                client.subscriber().checkPermissions();
             }
         }
         return Replies.OK;

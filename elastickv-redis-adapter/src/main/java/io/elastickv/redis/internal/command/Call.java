@@ -49,6 +49,14 @@ public abstract class Call extends Arguments {
         return runner().run(this, command, wokenBy);
     }
 
+    /**
+     * Sets an action that runs on the connection's event loop directly after the reply has been written. Must be called
+     * before the call is completed. Commands that are allowed in a transaction must not use this method.
+     */
+    public void whenWritten(Runnable action) {
+        throw new UnsupportedOperationException("the reply to a command in a transaction is not written separately");
+    }
+
     /** Completes the call with the given reply. */
     public abstract void reply(Reply reply);
 

@@ -267,8 +267,7 @@ final class ClientCommands {
     private void list(Call call) {
         Predicate<ClientState> wanted = client -> true;
         if (call.size() == 4 && call.is(2, "type")) {
-            boolean normal = isNormal(call, 3);
-            wanted = client -> normal;
+            wanted = ofType(call, 3);
         } else if (call.size() > 3 && call.is(2, "id")) {
             List<Long> ids = new ArrayList<>();
             for (int i = 3; i < call.size(); i++) {
@@ -287,14 +286,12 @@ final class ClientCommands {
         call.reply(Reply.verbatim(lines.toString()));
     }
 
-    /**
-     * Returns whether an argument names the client type {@code normal}. Every client of the adapter has this type, so
-     * the other Redis client types match no client.
-     */
-    private static boolean isNormal(Call call, int index) {
+    /** Returns a filter for the client type that an argument names. The adapter has no replication clients. */
+    private static Predicate<ClientState> ofType(Call call, int index) {
         return switch (call.text(index).toLowerCase(Locale.ROOT)) {
-            case "normal" -> true;
-            case "master", "slave", "replica", "pubsub" -> false;
+            case "normal" -> client -> !client.subscriber().isSubscribed();
+            case "pubsub" -> client -> client.subscriber().isSubscribed();
+            case "master", "slave", "replica" -> client -> false;
             default ->
                 throw new CommandException(
                         "ERR Unknown client type '" + CommandTable.quoted(call.raw(index), Integer.MAX_VALUE) + "'");
@@ -321,8 +318,7 @@ final class ClientCommands {
                 }
                 wanted = wanted.and(client -> client.id() == id);
             } else if (call.is(i, "type")) {
-                boolean normal = isNormal(call, i + 1);
-                wanted = wanted.and(client -> normal);
+                wanted = wanted.and(ofType(call, i + 1));
             } else if (call.is(i, "addr")) {
                 wanted = wanted.and(client -> client.remoteAddress().equals(value));
             } else if (call.is(i, "laddr")) {

@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.redis.internal.acl.Account;
 import io.elastickv.redis.internal.acl.User;
+import io.elastickv.redis.internal.pubsub.Subscriber;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +60,9 @@ public interface ClientState {
 
     /** Returns the client's transaction state: the watched keys and the commands queued for {@code EXEC}. */
     Multi multi();
+
+    /** Returns the client's subscriptions. */
+    Subscriber subscriber();
 
     /** Sets the reply mode for subsequent commands. */
     void replies(ReplyMode value);

@@ -3,6 +3,7 @@ package io.elastickv.redis.internal.command;
 import io.elastickv.redis.internal.data.BitCommands;
 import io.elastickv.redis.internal.data.HashCommands;
 import io.elastickv.redis.internal.data.SetCommands;
+import io.elastickv.redis.internal.pubsub.PubSubCommands;
 import io.elastickv.redis.internal.stream.StreamCommands;
 
 /** Builds the table of all commands. */
@@ -28,6 +29,7 @@ public final class Commands {
         new TransactionCommands(server).define(table);
         UnsupportedCommands.define(table);
         ScriptCommands.define(table);
+        new PubSubCommands(server).define(table);
         new ScanCommands().define(table);
         new ObjectCommands().define(table);
         new ServerCommands(server, table).define();

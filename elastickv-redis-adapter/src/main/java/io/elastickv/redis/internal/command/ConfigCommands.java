@@ -2,9 +2,12 @@ package io.elastickv.redis.internal.command;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.elastickv.api.internal.KeyspaceEvents;
+import io.elastickv.api.internal.MessageBus;
 import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.glob.Glob;
+import io.elastickv.redis.internal.pubsub.Subscriber;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
@@ -13,16 +16,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code CONFIG}, which reports the adapter's settings as Redis parameters. {@code CONFIG SET} can change
- * only the parameters in {@link Hints}, and a change applies only to this adapter. For any other parameter,
- * {@code CONFIG SET} succeeds only if the new value equals the current value.
+ * {@code notify-keyspace-events} for the whole cluster, and the parameters in {@link Hints} for this adapter only. For
+ * any other parameter, {@code CONFIG SET} succeeds only if the new value equals the current value.
  */
 final class ConfigCommands {
 
     private static final Pattern PATTERN = Pattern.compile("[\\[\\]*?\\\\]");
     private static final String FLAGS = "admin noscript loading stale";
+
+    private static final String EVENTS = "notify-keyspace-events";
 
     private final Hints hints = new Hints();
     private final Server server;
@@ -45,7 +51,7 @@ final class ConfigCommands {
                         "set",
                         -4,
                         "2.0.0",
-                        "Sets Redis tuning parameters, which have no effect on this adapter.",
+                        "Selects keyspace notifications, or sets tuning parameters that have no effect.",
                         "parameter value [parameter value ...]")
                 .complexity("O(N) when N is the number of configuration parameters provided")
                 .tips("request_policy:all_nodes response_policy:all_succeeded")
@@ -88,10 +94,11 @@ final class ConfigCommands {
         map.put(
                 "client-output-buffer-limit",
                 "normal 0 " + server.maxUnreadBytes() + " "
-                        + server.readTimeout().toSeconds() + " slave 0 0 0 pubsub 0 0 0");
+                        + server.readTimeout().toSeconds() + " slave 0 0 0 pubsub " + Subscriber.MAX_WAITING_BYTES
+                        + " 0 0");
         map.put("cluster-enabled", "yes");
         map.put("cluster-require-full-coverage", "no");
-        map.put("databases", "1");
+        map.put("databases", Integer.toString(Databases.COUNT));
         map.put("dir", "");
         map.put("latency-tracking-info-percentiles", "50 99 99.9");
         map.put("maxclients", Integer.toString(server.maxClients()));
@@ -99,7 +106,11 @@ final class ConfigCommands {
         map.put("maxmemory-policy", "noeviction");
         map.put("min-replicas-max-lag", "10");
         map.put("min-replicas-to-write", "0");
-        map.put("notify-keyspace-events", "");
+        map.put(
+                EVENTS,
+                MessageBus.find(server.node())
+                        .map(bus -> bus.keyspaceEvents().toString())
+                        .orElse(""));
         map.put("port", Integer.toString(server.tls() ? 0 : server.port()));
         map.put("proto-max-bulk-len", Integer.toString(server.maxStringBytes()));
         map.put("protected-mode", "no");
@@ -171,13 +182,14 @@ final class ConfigCommands {
                 throw new CommandException("ERR Unknown option or number of arguments for CONFIG SET - '"
                         + CommandTable.quoted(call.raw(i), Integer.MAX_VALUE) + "'");
             }
-            if (!Hints.contains(name) && !now.equals(value)) {
+            if (!Hints.contains(name) && !name.equals(EVENTS) && !now.equals(value)) {
                 throw failed(name, "can't set immutable config");
             }
             if (changes.put(name, value) != null) {
                 throw failed(name, "duplicate parameter");
             }
         }
+        KeyspaceEvents events = eventsToStore(call, changes.get(EVENTS));
         changes.keySet().removeIf(name -> !Hints.contains(name));
         changes.replaceAll((name, value) -> { // Validate all values before setting any.
             try {
@@ -187,7 +199,25 @@ final class ConfigCommands {
             }
         });
         changes.forEach(hints::set);
-        call.reply(Replies.OK);
+        if (events == null) {
+            call.reply(Replies.OK);
+        } else {
+            MessageBus bus = MessageBus.find(server.node()).orElseThrow();
+            call.reply(bus.storeKeyspaceEvents(events, server.timeout()).thenApply(done -> Replies.OK));
+        }
+    }
+
+    /** Validates a new value of {@code notify-keyspace-events}. Returns null if there is nothing to store. */
+    private static @Nullable KeyspaceEvents eventsToStore(Call call, @Nullable String value) {
+        if (value == null || (value.isEmpty() && !call.runner().supportsCollections())) {
+            return null;
+        }
+        call.runner().require("CONFIG SET " + EVENTS);
+        try {
+            return KeyspaceEvents.parse(value);
+        } catch (IllegalArgumentException e) {
+            throw failed(EVENTS, String.valueOf(e.getMessage()));
+        }
     }
 
     private static CommandException failed(String name, String why) {

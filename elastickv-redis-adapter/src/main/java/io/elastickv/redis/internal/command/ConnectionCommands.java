@@ -28,7 +28,8 @@ final class ConnectionCommands {
                 .tips("request_policy:all_shards response_policy:all_succeeded")
                 .doc("Returns PONG or the given message.", "[message]")
                 .inScripts(ConnectionCommands::ping)
-                .does(call -> call.reply(ping(call)));
+                .does(call ->
+                        call.reply(call.client().subscriber().isRestricted() ? subscriberPing(call) : ping(call)));
         connection(table, "echo", 2, "loading stale fast")
                 .doc("Sends its argument back.", "message")
                 .inScripts(in -> Reply.bulk(in.raw(1)))
@@ -95,6 +96,11 @@ final class ConnectionCommands {
             throw CommandException.arity("ping");
         }
         return call.size() == 1 ? Replies.PONG : Reply.bulk(call.raw(1));
+    }
+
+    /** Answers {@code PING} in the form of a message, which is the only form that a RESP2 subscriber expects. */
+    private static Reply subscriberPing(Call call) {
+        return Reply.array(Reply.bulk("pong"), call.size() == 1 ? Reply.bulk("") : ping(call));
     }
 
     private static void select(Call call) {

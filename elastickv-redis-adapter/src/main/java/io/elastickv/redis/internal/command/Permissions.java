@@ -20,7 +20,7 @@ public final class Permissions {
             if (!spec.withoutPassword()) {
                 throw new CommandException("NOAUTH Authentication required.");
             }
-        } else if (!user.unrestricted()) {
+        } else if (!user.unrestricted() || !user.allChannels()) {
             if (!mayRun(user, spec)) {
                 throw new CommandException(
                         "NOPERM this user has no permissions to run the '" + spec.fullName() + "' command");
@@ -28,6 +28,10 @@ public final class Permissions {
             if (forbiddenKey(user, spec, arguments) != null) {
                 throw new CommandException(
                         "NOPERM this user has no permissions to access one of the keys used as arguments");
+            }
+            if (forbiddenChannel(user, spec, arguments) != null) {
+                throw new CommandException(
+                        "NOPERM this user has no permissions to access one of the channels used as arguments");
             }
         }
     }
@@ -39,6 +43,9 @@ public final class Permissions {
         }
         if (forbiddenKey(user, spec, arguments) != null) {
             return "can't access at least one of the keys mentioned in the command arguments";
+        }
+        if (forbiddenChannel(user, spec, arguments) != null) {
+            return "can't publish to the channel mentioned in the command";
         }
         return null;
     }
@@ -53,7 +60,9 @@ public final class Permissions {
         if (user == null) {
             return "-@all";
         }
-        return user.unrestricted() ? "" : user.keyRules() + " " + user.channelRules() + " " + user.commandRules();
+        return user.unrestricted() && user.allChannels()
+                ? ""
+                : user.keyRules() + " " + user.channelRules() + " " + user.commandRules();
     }
 
     /**
@@ -62,6 +71,21 @@ public final class Permissions {
      */
     static boolean mayRun(User user, CommandSpec spec) {
         return user.mayRun(spec.fullName(), () -> CommandDescriptions.categories(spec)) || spec.withoutPassword();
+    }
+
+    /** Returns the first channel or pattern that the user may not use, or null. Unsubscribing is always allowed. */
+    static byte @Nullable [] forbiddenChannel(User user, CommandSpec spec, byte[][] arguments) {
+        int last = switch (spec.name()) {
+            case "publish", "spublish" -> 1;
+            case "subscribe", "psubscribe", "ssubscribe" -> arguments.length - 1;
+            default -> 0;
+        };
+        for (int i = 1; i <= last; i++) {
+            if (!user.mayUseChannel(arguments[i], spec.name().equals("psubscribe"))) {
+                return arguments[i];
+            }
+        }
+        return null;
     }
 
     /** Returns the first key that the user may not access as the command requires, or null if all keys are allowed. */

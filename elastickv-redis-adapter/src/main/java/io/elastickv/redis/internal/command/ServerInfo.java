@@ -1,6 +1,8 @@
 package io.elastickv.redis.internal.command;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.elastickv.api.internal.MessageBus;
+import io.elastickv.api.internal.MessageBus.Scope;
 import io.elastickv.redis.internal.topology.Topology;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
@@ -324,9 +326,11 @@ final class ServerInfo {
                 "keyspace_misses",
                 0,
                 "pubsub_channels",
-                0,
+                subscribedNames(Scope.CHANNEL),
                 "pubsub_patterns",
-                0,
+                subscribedNames(Scope.PATTERN),
+                "pubsubshard_channels",
+                subscribedNames(Scope.SHARD_CHANNEL),
                 "latest_fork_usec",
                 0,
                 "total_forks",
@@ -390,5 +394,9 @@ final class ServerInfo {
 
     private static String seconds(long nanos) {
         return String.format(Locale.ROOT, "%.6f", nanos / 1e9);
+    }
+
+    private int subscribedNames(Scope scope) {
+        return MessageBus.find(server.node()).map(bus -> bus.localNames(scope)).orElse(0);
     }
 }

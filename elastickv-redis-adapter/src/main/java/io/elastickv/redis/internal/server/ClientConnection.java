@@ -355,6 +355,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
         CommandPipeline commands = pipeline;
         if (commands != null && ctx.channel().isWritable()) {
             commands.writeReplies();
+            commands.client().subscriber().sendMessages();
             resume();
         }
     }
@@ -365,6 +366,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
         hangUp();
         if (session != null) {
             server.remove(session);
+            session.subscriber().close();
         }
         if (pipeline != null && !pipeline.closing()) {
             // Execute the commands that were already received, because a client may disconnect without waiting for

@@ -209,6 +209,7 @@ final class CommandPipeline {
             call.spec = spec;
             client.lastCommand(spec);
             Permissions.check(client, spec, arguments);
+            client.subscriber().checkAllowed(spec);
             Bytes[] keys = spec.keysOf(call);
             if (client.multi().takes(spec)) {
                 client.multi().add(spec, call, call.requestBytes());
@@ -428,6 +429,9 @@ final class CommandPipeline {
                     connection.write(reply, first.resp3);
                     wrote = true;
                 }
+            }
+            if (first.afterReply != null) {
+                first.afterReply.run();
             }
             if (first.closeAfter) {
                 closing = true;

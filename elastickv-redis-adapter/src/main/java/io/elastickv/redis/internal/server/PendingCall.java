@@ -40,6 +40,10 @@ final class PendingCall extends Call {
     /** The number of calls that this call is waiting for. */
     int blockers;
 
+    /** The action to run after the reply has been written, or null if there is none. */
+    @Nullable
+    Runnable afterReply;
+
     long replyBytes;
     boolean started;
     /** Whether the command was rejected on arrival. */
@@ -129,6 +133,11 @@ final class PendingCall extends Call {
     @Override
     public CommandRunner runner() {
         return pipeline.runner();
+    }
+
+    @Override
+    public void whenWritten(Runnable action) {
+        afterReply = action;
     }
 
     @Override

@@ -1,8 +1,11 @@
 package io.elastickv.redis.internal.server;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ClusterEvent;
+import io.elastickv.api.ClusterListener;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.MessageBus;
 import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.blocking.BlockedClients;
@@ -106,6 +109,7 @@ public final class RedisServer implements Server, AutoCloseable {
     private final Channel listener;
     private final InetSocketAddress address;
     private final String advertisedHost;
+    private volatile ClusterListener.@Nullable Registration settingUpdates;
 
     /**
      * Binds the port and publishes the adapter's address to the cluster.
@@ -134,6 +138,7 @@ public final class RedisServer implements Server, AutoCloseable {
         this.advertisedHost = AdvertisedHost.choose(config.advertisedHost(), address, node);
         try {
             node.cluster().setAttribute(addressAttribute(), advertised());
+            MessageBus.find(node).ifPresent(this::followKeyspaceEvents);
         } catch (RuntimeException e) {
             close();
             throw e;
@@ -145,6 +150,19 @@ public final class RedisServer implements Server, AutoCloseable {
                 tls() ? " with TLS" : "",
                 advertisedHost,
                 advertisedPort());
+    }
+
+    /**
+     * Reads the cluster's setting for keyspace notifications now, and again whenever a node connects or disconnects.
+     * Changes of the setting are announced only to connected nodes, so this node may have missed an announcement.
+     */
+    private void followKeyspaceEvents(MessageBus bus) {
+        settingUpdates = node.cluster().subscribe(event -> {
+            if (event instanceof ClusterEvent.NodeReachable || event instanceof ClusterEvent.NodeUnreachable) {
+                bus.refreshKeyspaceEvents();
+            }
+        });
+        bus.refreshKeyspaceEvents();
     }
 
     private String advertised() {
@@ -194,6 +212,10 @@ public final class RedisServer implements Server, AutoCloseable {
     public void close() {
         if (!closed.compareAndSet(false, true)) {
             return;
+        }
+        ClusterListener.Registration registration = settingUpdates;
+        if (registration != null) {
+            registration.close();
         }
         if (node.cluster().attribute(node.name(), addressAttribute()).equals(Optional.of(advertised()))) {
             // Withdraw this adapter's published address, so that the other nodes stop directing clients to this

@@ -3,12 +3,14 @@ package io.elastickv.redis.internal.server;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.elastickv.api.internal.MessageBus.Scope;
 import io.elastickv.redis.internal.acl.Account;
 import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.command.ClientState;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.Multi;
+import io.elastickv.redis.internal.pubsub.Subscriber;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class Session implements ClientState {
 
     /** The operations that a session needs from its connection. */
-    interface Control {
+    interface Control extends Subscriber.Connection {
         /** See {@link ClientState#closeAfterReplies()}. */
         void closeAfterReplies();
 
@@ -42,6 +44,7 @@ final class Session implements ClientState {
     private final SocketAddress local;
     private final Users users;
     private final Control control;
+    private final Subscriber subscriber;
     private final long createdNanos = System.nanoTime();
 
     private volatile String name = "";
@@ -66,6 +69,7 @@ final class Session implements ClientState {
         this.users = users;
         this.account = users.anonymous();
         this.control = control;
+        this.subscriber = new Subscriber(this, control);
     }
 
     /** Returns whether the reply to the command that is starting must be suppressed. */
@@ -165,6 +169,11 @@ final class Session implements ClientState {
     }
 
     @Override
+    public Subscriber subscriber() {
+        return subscriber;
+    }
+
+    @Override
     public Multi multi() {
         return multi;
     }
@@ -232,6 +241,7 @@ final class Session implements ClientState {
 
     @Override
     public void reset() {
+        subscriber.reset();
         name = "";
         resp3 = false;
         database = 0;
@@ -256,12 +266,15 @@ final class Session implements ClientState {
         long now = System.nanoTime();
         User user = user();
         int queued = multi.size();
-        String letters = (queued < 0 ? "" : "x") + (blocked ? "b" : "") + flags;
+        String letters =
+                (subscriber.isSubscribed() ? "P" : "") + (queued < 0 ? "" : "x") + (blocked ? "b" : "") + flags;
         return "id=" + id + " addr=" + remoteAddress() + " laddr=" + localAddress() + " fd=" + (id + 7) + " name="
                 + name
                 + " age=" + (now - createdNanos) / 1_000_000_000L + " idle=" + (now - lastNanos) / 1_000_000_000L
                 + " flags=" + (letters.isEmpty() ? "N" : letters)
-                + " db=" + database + " sub=0 psub=0 ssub=0 multi=" + queued
+                + " db=" + database + " sub=" + subscriber.count(Scope.CHANNEL) + " psub="
+                + subscriber.count(Scope.PATTERN)
+                + " ssub=" + subscriber.count(Scope.SHARD_CHANNEL) + " multi=" + queued
                 + " qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0"
                 + " omem=0 tot-mem=0 events=r cmd=" + lastCommand + " user="
                 + (user != null ? new String(user.name().getBytes(ISO_8859_1), UTF_8) : "(superuser)")

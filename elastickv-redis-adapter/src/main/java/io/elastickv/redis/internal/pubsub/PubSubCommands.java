@@ -1,0 +1,167 @@
+package io.elastickv.redis.internal.pubsub;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.Message;
+import io.elastickv.api.internal.MessageBus;
+import io.elastickv.api.internal.MessageBus.Scope;
+import io.elastickv.redis.internal.command.Call;
+import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.CommandSpec;
+import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Help;
+import io.elastickv.redis.internal.command.Server;
+import io.elastickv.redis.internal.glob.Glob;
+import io.elastickv.redis.internal.resp.Reply;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Defines the commands that publish messages, subscribe to channels and describe the subscriptions. */
+public final class PubSubCommands {
+    /** Only messages up to this size share a commit, so that a full group stays far below the limits of a batch. */
+    private static final int MAX_MERGED_BYTES = 4096;
+
+    private static final List<String> HELP = List.of(
+            "CHANNELS [<pattern>]",
+            "    List the channels that have subscribers on any node.",
+            "NUMPAT",
+            "    Count the different patterns that have subscribers on any node.",
+            "NUMSUB [<channel> ...]",
+            "    Count the subscribers of each channel on all nodes, without patterns.",
+            "SHARDCHANNELS [<pattern>]",
+            "    List the shard channels that have subscribers on any node.",
+            "SHARDNUMSUB [<shardchannel> ...]",
+            "    Count the subscribers of each shard channel on all nodes.");
+
+    private final Server server;
+    private final @Nullable MessageBus bus;
+
+    /** Creates the commands of an adapter. */
+    public PubSubCommands(Server server) {
+        this.server = server;
+        this.bus = MessageBus.find(server.node()).orElse(null);
+    }
+
+    /** Adds the commands to the table. */
+    public void define(CommandTable table) {
+        if (bus != null) {
+            table.messaging(new Publisher(bus, server.timeout()));
+        }
+        subscriptions(table, "", Scope.CHANNEL, "channel", "2.0.0");
+        subscriptions(table, "p", Scope.PATTERN, "pattern", "2.0.0");
+        subscriptions(table, "s", Scope.SHARD_CHANNEL, "shardchannel", "7.0.0");
+        publish(table, "publish", false).since("2.0.0").doc("Sends a message to a channel.", "channel message");
+        publish(table, "spublish", true)
+                .since("7.0.0")
+                .key(1, 0, 1, "not_key")
+                .doc("Sends a message to a shard channel.", "shardchannel message");
+        CommandSpec pubsub = table.add("pubsub", -2)
+                .group("pubsub")
+                .since("2.8.0")
+                .complexity("Depends on subcommand.")
+                .doc("Describes the subscriptions of the whole cluster.", "");
+        sub(pubsub, "channels", -2, "Lists the channels that have subscribers.", "[pattern]")
+                .does(call -> names(call, Scope.CHANNEL));
+        sub(pubsub, "numsub", -2, "Counts the subscribers of channels.", "[channel [channel ...]]")
+                .does(call -> counts(call, Scope.CHANNEL));
+        sub(pubsub, "numpat", 2, "Counts the patterns that have subscribers.", "")
+                .does(call -> call.reply(bus(call).names(Scope.PATTERN), names -> Reply.integer(names.size())));
+        sub(pubsub, "shardchannels", -2, "Lists the shard channels that have subscribers.", "[pattern]")
+                .since("7.0.0")
+                .does(call -> names(call, Scope.SHARD_CHANNEL));
+        sub(pubsub, "shardnumsub", -2, "Counts the subscribers of shard channels.", "[shardchannel [shardchannel ...]]")
+                .since("7.0.0")
+                .does(call -> counts(call, Scope.SHARD_CHANNEL));
+        pubsub.sub("help", 2)
+                .flags("loading stale")
+                .since("6.2.0")
+                .doc("Lists the subcommands.", "")
+                .does(call -> call.reply(Help.reply("PUBSUB", HELP)));
+    }
+
+    private MessageBus bus(Call call) {
+        call.runner().require("publish and subscribe");
+        return Objects.requireNonNull(bus);
+    }
+
+    private void subscriptions(CommandTable table, String prefix, Scope scope, String noun, String since) {
+        String on = prefix + "subscribe";
+        String off = prefix + "unsubscribe";
+        String syntax = noun + " [" + noun + " ...]";
+        CommandSpec subscribe = table.add(on, -2)
+                .doc("Starts to receive messages.", syntax)
+                .onArrival(call -> new SubscriptionChange(call, on, scope)
+                        .subscribe(arguments(call, 1), bus(call), server.timeout()));
+        CommandSpec unsubscribe = table.add(off, -1)
+                .doc("Stops receiving messages.", "[" + syntax + "]")
+                .onArrival(call -> new SubscriptionChange(call, off, scope).unsubscribe(arguments(call, 1)));
+        for (CommandSpec spec : List.of(subscribe, unsubscribe)) {
+            if (scope == Scope.SHARD_CHANNEL) {
+                spec.key(1, -1, 1, "not_key");
+            }
+            spec.flags("pubsub noscript loading stale")
+                    .group("pubsub")
+                    .since(since)
+                    .complexity("O(N) where N is the number of names")
+                    .alone()
+                    .inTransactions(false);
+        }
+    }
+
+    private CommandSpec publish(CommandTable table, String name, boolean sharded) {
+        return table.add(name, 3)
+                .flags("pubsub loading stale fast may_replicate")
+                .group("pubsub")
+                .complexity("O(N+M) where N is the number of subscribers and M is the number of subscribed patterns")
+                .alsoUses(arguments -> List.of(Message.keyOf(KeySlot.of(arguments.raw(1)))))
+                .runs(in -> Reply.integer(in.publish(in.raw(1), in.raw(2), sharded)))
+                .shortcut(call -> new Publisher(bus(call), server.timeout()).publish(List.of(call), sharded))
+                .mergesAll(
+                        call -> call.raw(1).length + call.raw(2).length <= MAX_MERGED_BYTES,
+                        calls -> new Publisher(bus(calls.get(0)), server.timeout()).publish(calls, sharded));
+    }
+
+    private static CommandSpec sub(CommandSpec pubsub, String name, int arity, String summary, String syntax) {
+        return pubsub.sub(name, arity)
+                .flags("pubsub loading stale")
+                .since("2.8.0")
+                .complexity("O(N) where N is the number of nodes and names")
+                .doc(summary, syntax)
+                .alone();
+    }
+
+    private static List<Bytes> arguments(Call call, int first) {
+        return IntStream.range(first, call.size()).mapToObj(call::bytes).toList();
+    }
+
+    private void names(Call call, Scope scope) {
+        if (call.size() > 3) {
+            throw new CommandException(
+                    "ERR unknown subcommand or wrong number of arguments for '" + call.text(1) + "'. Try PUBSUB HELP.");
+        }
+        Glob pattern = call.size() == 3 ? Glob.of(call.raw(2), false) : null;
+        call.reply(
+                bus(call).names(scope),
+                names -> Reply.array(names.stream()
+                        .map(UnsafeBytes::array)
+                        .filter(name -> pattern == null || pattern.matches(name))
+                        .map(Reply::bulk)
+                        .toList()));
+    }
+
+    private void counts(Call call, Scope scope) {
+        List<Bytes> names = arguments(call, 2);
+        call.reply(bus(call).count(scope, names, false), counts -> {
+            List<Reply> items = new ArrayList<>();
+            for (int i = 0; i < counts.length; i++) {
+                items.add(Reply.bulk(UnsafeBytes.array(names.get(i))));
+                items.add(Reply.integer(counts[i]));
+            }
+            return Reply.array(items);
+        });
+    }
+}
