@@ -4,8 +4,8 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import java.time.Duration;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -79,7 +79,7 @@ public interface MessageBus {
     CompletableFuture<long[]> count(Scope scope, List<Bytes> names, boolean withPatterns);
 
     /** Returns the names that have subscribers in the cluster. */
-    CompletableFuture<SortedSet<Bytes>> names(Scope scope);
+    CompletableFuture<NavigableSet<Bytes>> names(Scope scope);
 
     /** Returns the number of names that have subscribers on this node. */
     int localNames(Scope scope);

@@ -208,11 +208,13 @@ final class ConfigCommands {
     }
 
     /** Validates a new value of {@code notify-keyspace-events}. Returns null if there is nothing to store. */
-    private static @Nullable KeyspaceEvents eventsToStore(Call call, @Nullable String value) {
+    private @Nullable KeyspaceEvents eventsToStore(Call call, @Nullable String value) {
         if (value == null || (value.isEmpty() && !call.runner().supportsCollections())) {
             return null;
         }
-        call.runner().require("CONFIG SET " + EVENTS);
+        if (MessageBus.find(server.node()).isEmpty()) {
+            throw failed(EVENTS, "can't set immutable config");
+        }
         try {
             return KeyspaceEvents.parse(value);
         } catch (IllegalArgumentException e) {

@@ -83,8 +83,11 @@ public final class PubSubCommands {
                 .does(call -> call.reply(Help.reply("PUBSUB", HELP)));
     }
 
+    /** Returns the node's message bus, which itself waits for the cluster version that it needs. */
     private MessageBus bus(Call call) {
-        call.runner().require("publish and subscribe");
+        if (bus == null) {
+            call.runner().require("publish and subscribe");
+        }
         return Objects.requireNonNull(bus);
     }
 

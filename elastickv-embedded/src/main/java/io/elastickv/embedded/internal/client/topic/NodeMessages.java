@@ -22,7 +22,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedSet;
+import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -156,8 +156,8 @@ public final class NodeMessages implements MessageBus {
     }
 
     @Override
-    public CompletableFuture<SortedSet<Bytes>> names(Scope scope) {
-        SortedSet<Bytes> names = new TreeSet<>(subscriptions.names(scope));
+    public CompletableFuture<NavigableSet<Bytes>> names(Scope scope) {
+        NavigableSet<Bytes> names = new TreeSet<>(subscriptions.names(scope));
         return peers.ask(new PeerRequest.Names(scope), PeerRequest::readNames).thenApply(answers -> {
             answers.forEach(names::addAll);
             return names;
