@@ -1,18 +1,17 @@
 /**
  * Serves an Elastickv store to Redis clients. Start with {@link io.elastickv.redis.RedisAdapter}. The adapter depends
- * only on Elastickv's public API.
+ * only on the module {@code elastickv-api}.
  *
  * <p>Replies and errors match Redis 7.0 in cluster mode byte for byte, with the following differences:
  *
  * <ul>
- *   <li>All values are strings. Commands for other data types and for publish/subscribe are unknown commands. Commands
- *       that load or run a script return an error.
- *   <li>{@code MGET}, {@code DEL}, {@code UNLINK}, {@code EXISTS} and {@code TOUCH} accept keys in different slots, and
- *       treat each key independently. In contrast, {@code MSET}, {@code MSETNX}, {@code RENAME}, {@code RENAMENX} and
- *       {@code COPY} are atomic and need all their keys in one slot. With keys in different slots, these five commands
- *       fail with {@code CROSSSLOT}.
- *   <li>All keys of a transaction, including the watched keys, must be in the same slot. A transaction rejects commands
- *       that access keys other than those in their arguments, such as {@code SCAN}.
+ *   <li>Geospatial commands, HyperLogLog, Redis functions, {@code SORT}, {@code MONITOR}, client tracking, Redis
+ *       replication and RDB files are not supported. Their commands return an error that names the feature.
+ *   <li>Commands, transactions and scripts may use keys in different slots, and {@code SELECT} offers the databases 0
+ *       to 15. {@code DEL}, {@code UNLINK}, {@code EXISTS} and {@code TOUCH} treat keys in different slots
+ *       independently, unless the command is part of a transaction or a script.
+ *   <li>A command on a whole database, such as {@code DBSIZE} or {@code FLUSHDB}, may start or end a transaction, but
+ *       is not atomic with the transaction's other commands.
  *   <li>Every node accepts every command, so clients never receive {@code MOVED}. On every node, {@code DBSIZE},
  *       {@code KEYS}, {@code SCAN}, {@code RANDOMKEY}, {@code FLUSHALL} and {@code CLUSTER COUNTKEYSINSLOT} cover the
  *       whole cluster. A client that adds up the results of all nodes therefore counts each key several times.
@@ -27,8 +26,8 @@
  *   <li>{@code CLIENT SETINFO}, {@code CLIENT NO-TOUCH}, {@code CLUSTER MYSHARDID} and the fields {@code lib-name} and
  *       {@code lib-ver} of {@code CLIENT LIST} are taken from Redis 7.2, because clients use them.
  *   <li>If a connection pipelines commands, the commands on one key take effect in order. Commands on different keys
- *       may take effect in any order, but each command takes effect before its reply is sent. Adjacent {@code GET},
- *       {@code INCR}, {@code DECR} or plain {@code SET} commands on the same key may be executed as one operation.
+ *       may take effect in any order, but each command takes effect before its reply is sent. Adjacent commands with
+ *       the same name and the same key may be executed as one operation.
  * </ul>
  */
 @NullMarked

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.Limits;
 import io.elastickv.api.Transaction;
@@ -157,10 +158,14 @@ class RedisContentionIT {
 
     /**
      * Sends a command so that it waits directly behind the transaction {@code change} in a key's queue, and returns the
-     * command's reply. To make both wait, the method first blocks the key with another transaction.
+     * command's reply. To make both wait, the method first blocks the key with another transaction. The other nodes
+     * decline to run the command, so the command waits in the queue of {@code node} whichever node leads.
      */
     private static String sendBehind(
             int node, Bytes key, Consumer<Transaction> change, RawClient client, String command) throws IOException {
+        List<ElastickvNode> others = List.of(cluster.node((node + 1) % 3), cluster.node((node + 2) % 3));
+        others.forEach(other -> other.functions()
+                .registerTransaction("elastickv.redis", (transaction, keys, request) -> Bytes.empty()));
         CompletableFuture<Boolean> proceed = new CompletableFuture<>();
         AsyncKeyValueStore store = cluster.node(node).asyncStore().withTimeout(Duration.ofSeconds(20));
         CompletableFuture<Boolean> blocking = store.transact(List.of(key), transaction -> proceed.join());
@@ -175,7 +180,11 @@ class RedisContentionIT {
             proceed.complete(true);
         }
         CompletableFuture.allOf(blocking, earlier).join();
-        return client.reply();
+        String reply = client.reply();
+        // Starting an adapter registers the real function again.
+        others.forEach(other ->
+                RedisAdapter.builder(other).bind("127.0.0.1", 0).start().close());
+        return reply;
     }
 
     private static String exec(RawClient client, String... commands) throws IOException {

@@ -6,6 +6,7 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Limits;
 import io.elastickv.api.Transaction;
+import io.elastickv.api.UpgradeStatus;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.redis.internal.resp.Reply;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +51,10 @@ public final class CommandRunner {
     private static final String THROWN =
             "function " + FUNCTION + " has thrown " + InvalidRequestException.class.getName() + ": ";
 
+    /** The cluster version that introduced collections and hidden keys. */
+    private static final int COLLECTIONS_VERSION = 3;
+
+    private final Server server;
     private final CommandTable table;
     private final AsyncKeyValueStore store;
     private final @Nullable NodeInternals internals;
@@ -60,6 +66,7 @@ public final class CommandRunner {
      * node, and stays registered after the adapter is closed, because other adapters on the node may still need it.
      */
     public CommandRunner(Server server, CommandTable table) {
+        this.server = server;
         this.table = table;
         this.store = server.node().asyncStore().withTimeout(server.timeout());
         this.internals = NodeInternals.find(server.node()).orElse(null);
@@ -101,15 +108,30 @@ public final class CommandRunner {
 
     /**
      * Returns a future that completes when {@link #supportsCollections()} can be trusted. A node that has just started
-     * does not know the cluster's version yet. The store delays an operation on hidden keys during that time, so this
-     * method waits for such an operation. The future fails if the cluster is unavailable.
+     * does not know the cluster's version yet. Unless an upgrade is evidently incomplete, this method then waits for an
+     * operation on hidden keys, which the store delays until the version is known. The future fails if the cluster is
+     * unavailable.
      */
     public CompletableFuture<?> whenVersionKnown() {
         NodeInternals node = internals;
         if (node == null || node.supportsCollections()) {
             return CompletableFuture.completedFuture(null);
         }
-        return store.size().thenCompose(joined -> node.size(HiddenKeys.SETTING).exceptionally(inactive -> 0L));
+        return server.offLoop(() -> server.node().admin().upgradeStatus(server.timeout()))
+                .thenCompose(status -> isBeforeUpgrade(status)
+                        ? CompletableFuture.completedFuture(0L)
+                        : node.size(HiddenKeys.SETTING).exceptionally(failure -> {
+                            if (status.activeVersion() >= COLLECTIONS_VERSION) {
+                                throw new CompletionException(failure);
+                            }
+                            return 0L; // The activation is waiting for a node that is down.
+                        }));
+    }
+
+    private static boolean isBeforeUpgrade(UpgradeStatus status) {
+        return status.activeVersion() < COLLECTIONS_VERSION
+                && (status.held()
+                        || status.nodeVersions().values().stream().anyMatch(version -> version < COLLECTIONS_VERSION));
     }
 
     /** Returns the node's internal operations, which themselves wait for the cluster version that they need. */

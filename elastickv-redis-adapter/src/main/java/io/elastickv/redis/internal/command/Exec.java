@@ -127,7 +127,7 @@ public final class Exec implements Handler {
     private CompletableFuture<Reply> finish(Call call, Reply result) {
         if (!(result instanceof Reply.Array all)) {
             boolean flushed = commands.subList(0, firstData).stream()
-                    .anyMatch(command -> command.spec().writes());
+                    .anyMatch(command -> command.isSeparate() && command.spec().writes());
             if (flushed) {
                 // A single error would tell the client that nothing has happened, but the flush has taken effect.
                 Arrays.setAll(replies, i -> replies[i] instanceof Reply.Nothing ? result : replies[i]);
