@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -47,7 +48,8 @@ class RedisHashesAndSetsIT {
     @Test
     void smallHashesAnswerLikeRedisAndInTheSameOrder() throws Exception {
         Differential.compare(
-                800, Differential.templates(templates(HASH_TEMPLATES), hashWords("v".repeat(64)), Set.of("HRANDFIELD")));
+                800,
+                Differential.templates(templates(HASH_TEMPLATES), hashWords("v".repeat(64)), Set.of("HRANDFIELD")));
     }
 
     @Test
@@ -76,8 +78,7 @@ class RedisHashesAndSetsIT {
     @Test
     void setsOfIntegersAnswerLikeRedisAndInTheSameOrder() throws Exception {
         Differential.compare(
-                600,
-                Differential.templates(templates(SET_TEMPLATES), setWords("1 2 10 -5 100 17 " + MIN), Set.of()));
+                600, Differential.templates(templates(SET_TEMPLATES), setWords("1 2 10 -5 100 17 " + MIN), Set.of()));
     }
 
     @Test
@@ -85,7 +86,8 @@ class RedisHashesAndSetsIT {
         Set<String> unordered = Set.copyOf(words("SMEMBERS SINTER SUNION SDIFF SPOP SRANDMEMBER SSCAN"));
         Differential.compare(
                 600,
-                Differential.templates(templates(SET_TEMPLATES), setWords("1 2 x y 01 " + "m".repeat(3000)), unordered));
+                Differential.templates(
+                        templates(SET_TEMPLATES), setWords("1 2 x y 01 " + "m".repeat(3000)), unordered));
     }
 
     @Test
@@ -163,6 +165,9 @@ class RedisHashesAndSetsIT {
             assertThat(client.inline("HRANDFIELD h -100000 WITHVALUES")).startsWith("-ERR reply of more than");
             assertThat(client.inline("SETBIT bits 4294967295 1")).contains("divide a larger bitmap");
             assertThat(client.inline("GETBIT bits 4294967295")).isEqualTo(":0\r\n");
+            client.inline("SETBIT bits 1000000 1");
+            assertThat(send(client, "BITOP OR out", Collections.nCopies(10_000, "bits")))
+                    .contains("fewer keys");
         }
     }
 

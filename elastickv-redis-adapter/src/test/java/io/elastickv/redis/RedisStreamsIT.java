@@ -2,6 +2,7 @@ package io.elastickv.redis;
 
 import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.util.List;
@@ -55,8 +56,8 @@ class RedisStreamsIT {
         public String normalize(String[] command, String reply) {
             return switch (command[0]) {
                 case "XPENDING" -> reply.replaceAll(":\\d+(\r\n:\\d+\r\n)", ":idle$1");
-                case "XINFO" -> reply.replaceAll("(idle|radix-tree-nodes)\r\n:\\d+", "$1")
-                        .replaceAll(":\\d{13}", ":time");
+                case "XINFO" ->
+                    reply.replaceAll("(idle|radix-tree-nodes)\r\n:\\d+", "$1").replaceAll(":\\d{13}", ":time");
                 default -> reply;
             };
         }
@@ -127,7 +128,8 @@ class RedisStreamsIT {
                 client.inline("XREADGROUP GROUP " + group + " bob STREAMS s >");
             }
             assertThat(client.inline("XGROUP DESTROY s h")).isEqualTo(":1\r\n");
-            assertThat(client.inline("XAUTOCLAIM s g cy 0 901 COUNT 200 JUSTID")).startsWith("*3\r\n$6\r\n1101-0\r\n");
+            assertThat(client.inline("XAUTOCLAIM s g cy 0 901 COUNT 200 JUSTID"))
+                    .startsWith("*3\r\n$6\r\n1101-0\r\n");
             assertThat(client.inline("XGROUP DELCONSUMER s g bob")).isEqualTo(":1900\r\n");
             assertThat(client.inline("XACK s g 1 1000 2000")).isEqualTo(":2\r\n");
             assertThat(values(client.inline("XPENDING s g"))).isEqualTo(":1098 2-0 1100-0 ann 899 cy 199");
@@ -148,6 +150,35 @@ class RedisStreamsIT {
             client.inline("XADD s " + MAX + "-" + MAX + " f v");
             assertThat(client.inline("XADD s * f v")).contains("exhausted");
         }
+    }
+
+    @Test
+    void blockedReadersReceiveANewEntryOrLearnThatTheirGroupIsGone() throws IOException {
+        try (RawClient client = SharedNode.connectAndFlush();
+                RawClient reader = SharedNode.connect();
+                RawClient consumer = SharedNode.connect()) {
+            client.inline("XADD s 1 f old");
+            client.inline("XGROUP CREATE s g $");
+            reader.send("XREAD BLOCK 0 STREAMS other s $ $\r\n");
+            consumer.send("XREADGROUP GROUP g ann BLOCK 0 STREAMS s >\r\n");
+            awaitBlocked(client, 2);
+            client.inline("XADD s 2 f new");
+            assertThat(values(reader.reply())).isEqualTo("s 2-0 f new");
+            assertThat(values(consumer.reply())).isEqualTo("s 2-0 f new");
+            for (String removal : List.of("XGROUP DESTROY s g", "DEL s")) {
+                client.inline("XGROUP CREATE s g $");
+                awaitBlocked(client, 0);
+                consumer.send("XREADGROUP GROUP g ann BLOCK 0 STREAMS s >\r\n");
+                awaitBlocked(client, 1);
+                client.inline(removal);
+                assertThat(consumer.reply()).startsWith(removal.startsWith("DEL") ? "-UNBLOCKED" : "-NOGROUP the");
+            }
+        }
+    }
+
+    private static void awaitBlocked(RawClient client, int count) {
+        await().atMost(SharedNode.TIMEOUT)
+                .until(() -> client.inline("INFO clients").contains("blocked_clients:" + count + "\r\n"));
     }
 
     /** Returns the values of a reply, separated by spaces and without the lengths. */

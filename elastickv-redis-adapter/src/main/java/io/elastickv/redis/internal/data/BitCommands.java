@@ -22,6 +22,9 @@ public final class BitCommands {
     /** Redis accepts offsets within a string of 512 MiB. Reads may use all of them, although values are smaller. */
     private static final long OFFSET_LIMIT = 1L << 32;
 
+    /** Limits the work of {@code BITOP}, which is the length of the result times the number of source keys. */
+    private static final long MAX_COMBINED_BYTES = 1L << 30;
+
     private static final String BAD_OFFSET = "ERR bit offset is not an integer or out of range";
     private static final String BAD_BIT = "ERR bit is not an integer or out of range";
     private static final byte[] NOTHING = new byte[0];
@@ -220,6 +223,10 @@ public final class BitCommands {
             byte[] operand = valueOrEmpty(in, source);
             if (operand.length > result.length) {
                 result = Arrays.copyOf(result, operand.length);
+            }
+            if ((long) result.length * (in.size() - 3) > MAX_COMBINED_BYTES) {
+                throw new CommandException("ERR BITOP would process more than " + MAX_COMBINED_BYTES
+                        + " bytes: combine fewer keys at a time");
             }
             for (int i = 0; i < result.length; i++) {
                 result[i] = (byte) operator.applyAsInt(result[i], i < operand.length ? operand[i] : 0);

@@ -64,10 +64,15 @@ final class SetAlgebra {
         return value;
     }
 
+    /** Returns the first operand and the distinct other operands. A repeated key would only repeat the work. */
     private static List<@Nullable SetValue> operands(Invocation in, int from, int to) {
         List<@Nullable SetValue> operands = new ArrayList<>();
+        Set<Bytes> seen = new HashSet<>();
         for (int i = from; i < to; i++) {
-            operands.add(SetValue.find(in.keyspace(), in.key(i)));
+            Bytes key = in.key(i);
+            if (i == from || seen.add(key)) {
+                operands.add(SetValue.find(in.keyspace(), key));
+            }
         }
         return operands;
     }

@@ -58,7 +58,8 @@ final class Claim {
             if (entry == null) {
                 group.acknowledge(id);
             } else if (pending == null ? force : isIdle(pending)) {
-                transfer(group, entry, pending == null ? 1 : pending.deliveries());
+                addToReply(entry);
+                transfer(group, id, pending == null ? 1 : pending.deliveries());
             }
         }
         return Reply.array(claimed);
@@ -113,7 +114,8 @@ final class Claim {
                 deleted.add(budget.charge(pending.id().reply()));
                 changes.add(() -> group.acknowledge(pending.id()));
             } else if (isIdle(pending)) {
-                changes.add(() -> transfer(group, entry, pending.deliveries()));
+                addToReply(entry);
+                changes.add(() -> transfer(group, pending.id(), pending.deliveries()));
             }
         }
         StreamId cursor = candidates.hasNext() ? candidates.next().id() : StreamId.MIN;
@@ -143,12 +145,15 @@ final class Claim {
         return pending.idleMillis(in.nowMillis()) >= minIdleMillis;
     }
 
-    private void transfer(Group group, StreamEntry entry, long oldDeliveries) {
+    private void addToReply(StreamEntry entry) {
         claimed.add(budget.charge(justId ? entry.id().reply() : entry.reply()));
+    }
+
+    private void transfer(Group group, StreamId id, long oldDeliveries) {
         if (owner == null) {
             owner = GroupCommands.touch(in, 1, group, 3);
         }
         long deliveries = fixedDeliveries >= 0 ? fixedDeliveries : oldDeliveries + (justId ? 0 : 1);
-        group.assign(entry.id(), owner, deliveredMillis, deliveries);
+        group.assign(id, owner, deliveredMillis, deliveries);
     }
 }
