@@ -2,7 +2,9 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.redis.internal.data.BitCommands;
 import io.elastickv.redis.internal.data.HashCommands;
+import io.elastickv.redis.internal.data.ListCommands;
 import io.elastickv.redis.internal.data.SetCommands;
+import io.elastickv.redis.internal.data.SortedSetCommands;
 import io.elastickv.redis.internal.pubsub.PubSubCommands;
 import io.elastickv.redis.internal.stream.StreamCommands;
 
@@ -22,7 +24,9 @@ public final class Commands {
         LcsCommand.define(table);
         BitCommands.define(table);
         HashCommands.define(table);
+        ListCommands.define(table);
         SetCommands.define(table);
+        SortedSetCommands.define(table);
         StreamCommands.define(table);
         new KeyCommands().define(table);
         new ExpiryCommands(server.clock()).define(table);
