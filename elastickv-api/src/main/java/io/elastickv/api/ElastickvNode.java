@@ -94,6 +94,34 @@ public interface ElastickvNode extends AutoCloseable {
     }
 
     /**
+     * Returns the set with the given name. A set does not have to be created first, and the same name refers to the
+     * same set on every node.
+     *
+     * @param <E> the type of the members
+     * @param name the name of the set, which may be any string of 1 to 256 characters
+     * @param members the codec that converts members to and from bytes
+     * @return the set
+     * @throws InvalidRequestException if the name is empty or too long
+     */
+    default <E> DistributedSet<E> set(String name, Codec<E> members) {
+        throw new UnsupportedOperationException("set");
+    }
+
+    /**
+     * Returns the sorted set with the given name. A sorted set does not have to be created first, and the same name
+     * refers to the same sorted set on every node.
+     *
+     * @param <E> the type of the members
+     * @param name the name of the sorted set, which may be any string of 1 to 256 characters
+     * @param members the codec that converts members to and from bytes
+     * @return the sorted set
+     * @throws InvalidRequestException if the name is empty or too long
+     */
+    default <E> DistributedSortedSet<E> sortedSet(String name, Codec<E> members) {
+        throw new UnsupportedOperationException("sortedSet");
+    }
+
+    /**
      * Returns a watch for changes to one key of the store.
      *
      * @param key the key to watch

@@ -57,6 +57,7 @@ final class ArchitectureTest {
             "client.topic",
             "client.coordination",
             "client.map",
+            "client.set",
             "client.function",
             "client.txn",
             "client.watch",

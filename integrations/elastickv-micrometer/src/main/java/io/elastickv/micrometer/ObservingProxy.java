@@ -5,6 +5,8 @@ import io.elastickv.api.AsyncKeyRange;
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.AsyncSlotView;
 import io.elastickv.api.DistributedMap;
+import io.elastickv.api.DistributedSet;
+import io.elastickv.api.DistributedSortedSet;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Functions;
 import io.elastickv.api.KeyRange;
@@ -57,6 +59,10 @@ record ObservingProxy(
             Map.entry(AsyncSlotView.class, "slot."),
             Map.entry(KeyRange.class, "range."),
             Map.entry(AsyncKeyRange.class, "range."),
+            Map.entry(DistributedSet.class, "set."),
+            Map.entry(DistributedSet.Async.class, "set."),
+            Map.entry(DistributedSortedSet.class, "sortedSet."),
+            Map.entry(DistributedSortedSet.Async.class, "sortedSet."),
             Map.entry(Functions.class, "function."));
 
     /**

@@ -99,6 +99,20 @@ class ObservedNodeIT {
     }
 
     @Test
+    void callsOnSetsAreCountedByOperation() {
+        var tags = node.set("tags", Codecs.utf8());
+        var scores = node.sortedSet("scores", Codecs.utf8());
+        tags.add("tea");
+        scores.async().add("ann", 1).join();
+        assertThat(store.<Boolean>transact(tx -> tags.in(tx).contains("tea"))).isTrue();
+        assertThat(tags.stream()).containsExactly("tea");
+
+        assertThat(meters.find("elastickv.calls").timers())
+                .extracting(timer -> timer.getId().getTag("operation"))
+                .containsExactlyInAnyOrder("set.add", "sortedSet.add", "transact", "set.contains");
+    }
+
+    @Test
     void transactionsAndBatchesCountOnceForEachMapThatTheyUse() {
         DistributedMap<String, Long> accounts = map("accounts");
         DistributedMap<String, Long> escaped = map("a:b{%3A");

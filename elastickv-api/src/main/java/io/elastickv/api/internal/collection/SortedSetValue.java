@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -153,26 +154,47 @@ public final class SortedSetValue {
 
     /** Removes the members from position {@code from} up to, but not including, position {@code to}. */
     public void removeRange(long from, long to) {
-        if (from == 0 && to == size() && to > 0) {
-            collection.clear();
-        } else {
-            List<byte[]> members = new ArrayList<>();
-            for (Iterator<Scored> range = from(from, false); members.size() < to - from; ) {
-                members.add(range.next().member());
-            }
+        Objects.checkFromToIndex(from, to, size());
+        long kept = size() - (to - from);
+        if (kept < (to - from) / 8 || (kept == 0 && to > 0)) {
+            keepOnlyOutside(from, to);
+            return;
+        }
+        Iterator<Scored> range = from(from, false);
+        for (long left = to - from; left > 0; left -= Pages.MAX_PREFETCH) {
+            List<byte[]> members = take(range, Math.min(left, Pages.MAX_PREFETCH)).stream()
+                    .map(Scored::member)
+                    .toList();
             scores.prefetch(members);
             members.forEach(scores::remove);
-            order.removeRange(from, to);
         }
+        order.removeRange(from, to);
+    }
+
+    /** Builds the set again from the members outside a range, so that the members in the range need not be read. */
+    private void keepOnlyOutside(long from, long to) {
+        List<Scored> kept = take(from(0, false), from);
+        kept.addAll(take(from(to, false), size() - to));
+        boolean large = !scores.isOrdered();
+        collection.clear();
+        if (large) {
+            scores.dropOrder();
+        }
+        kept.forEach(scored -> put(scored.member(), scored.score()));
+    }
+
+    private static List<Scored> take(Iterator<Scored> members, long count) {
+        List<Scored> taken = new ArrayList<>();
+        while (taken.size() < count) {
+            taken.add(members.next());
+        }
+        return taken;
     }
 
     /** Removes and returns up to {@code count} members, starting with the lowest or the highest score. */
     public List<Scored> pop(long count, boolean highest) {
         long taken = Math.min(count, size());
-        List<Scored> popped = new ArrayList<>();
-        for (Iterator<Scored> members = from(highest ? size() - 1 : 0, highest); popped.size() < taken; ) {
-            popped.add(members.next());
-        }
+        List<Scored> popped = take(from(highest ? size() - 1 : 0, highest), taken);
         long first = highest ? size() - taken : 0;
         removeRange(first, first + taken);
         return popped;

@@ -5,6 +5,8 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.Coordination;
 import io.elastickv.api.DistributedMap;
+import io.elastickv.api.DistributedSet;
+import io.elastickv.api.DistributedSortedSet;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Functions;
 import io.elastickv.api.KeyValueStore;
@@ -48,6 +50,16 @@ public abstract class AbstractNode implements ElastickvNode, NodeInternals.Provi
     @Override
     public MessageBus messages() {
         return services().messages;
+    }
+
+    @Override
+    public <E> DistributedSet<E> set(String name, Codec<E> members) {
+        return services().sets.set(name, members);
+    }
+
+    @Override
+    public <E> DistributedSortedSet<E> sortedSet(String name, Codec<E> members) {
+        return services().sets.sortedSet(name, members);
     }
 
     @Override

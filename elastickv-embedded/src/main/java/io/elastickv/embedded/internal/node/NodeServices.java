@@ -21,6 +21,7 @@ import io.elastickv.embedded.internal.client.map.MapServices;
 import io.elastickv.embedded.internal.client.map.SizeBounds;
 import io.elastickv.embedded.internal.client.map.StoreMap;
 import io.elastickv.embedded.internal.client.map.StorePartitionedMap;
+import io.elastickv.embedded.internal.client.set.Sets;
 import io.elastickv.embedded.internal.client.topic.NodeMessages;
 import io.elastickv.embedded.internal.client.txn.CallExecutor;
 import io.elastickv.embedded.internal.client.txn.Coordinators;
@@ -59,6 +60,7 @@ public final class NodeServices {
     final NodeCoordination coordination;
     final Functions functions;
     final NodeInternals internals;
+    final Sets sets;
     final ServiceContext context;
     final LocalStatistics statistics;
     final NodeMessages messages;
@@ -110,6 +112,7 @@ public final class NodeServices {
                 self, store, context.router(), functionPeers(context.rpc()), executor, callbacks.functions());
         context.rpc().register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());
         this.functions = nodeFunctions;
+        this.sets = new Sets(store, nodeFunctions);
         this.internals = new StoreInternals(store, nodeFunctions);
         this.inventory =
                 new Inventory(store, context.rpc(), context.threads().readers(), this::memory, polls::subscribers);

@@ -1,0 +1,223 @@
+package io.elastickv.embedded.internal.client.set;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Expiry;
+import io.elastickv.api.Transaction;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.Directory;
+import io.elastickv.api.internal.collection.Keyspace;
+import io.elastickv.api.internal.collection.SetValue;
+import io.elastickv.api.internal.collection.SortedSetValue;
+import io.elastickv.api.internal.collection.SortedSetValue.Scored;
+import io.elastickv.api.internal.collection.WrongTypeException;
+import io.elastickv.embedded.internal.routing.Scheduler;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+
+/** Performs one {@link SetRequest} in a transaction, either at the shard's leader or in the application's own body. */
+final class SetOperations {
+    private static final int PAGE_MEMBERS = 500;
+    private static final int PAGE_BYTES = 512 << 10;
+    private static final int SCAN_STEP = 64;
+    private static final int MAX_RANGE_BYTES = 8 << 20;
+
+    private final Transaction tx;
+    private final Scheduler scheduler;
+    private final Keyspace keyspace;
+    private final Bytes key;
+    private final SetRequest request;
+
+    private SetOperations(Transaction tx, Scheduler scheduler, Bytes key, SetRequest request) {
+        this.tx = tx;
+        this.scheduler = scheduler;
+        this.keyspace = new Keyspace(tx, scheduler::randomId);
+        this.key = key;
+        this.request = request;
+    }
+
+    static SetReply perform(Transaction tx, Scheduler scheduler, Bytes key, SetRequest request) {
+        try {
+            return new SetOperations(tx, scheduler, key, request).perform();
+        } catch (WrongTypeException e) {
+            return SetReply.refused(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private SetReply perform() {
+        long size = request.sorted() ? sortedSet().size() : set().size();
+        SetReply reply = switch (request.operation()) {
+            case SIZE -> SetReply.of(size);
+            case CLEAR -> SetReply.of(keyspace.delete(key) ? 1 : 0);
+            case PERSIST -> expire(Expiry.never());
+            case EXPIRE_AFTER -> expire(Expiry.after(Duration.ofMillis(request.number())));
+            case EXPIRE_AT -> expire(Expiry.at(Instant.ofEpochMilli(request.number())));
+            default -> request.sorted() ? perform(sortedSet()) : perform(set());
+        };
+        if (keyspace.changeCount() > 0) {
+            keyspace.flush();
+            if (!keyspace.exists(key)) {
+                tx.delete(directoryKey());
+            } else if (size == 0) {
+                tx.put(directoryKey(), key);
+            }
+        }
+        return reply;
+    }
+
+    private SetValue set() {
+        return SetValue.findOrCreate(keyspace, key);
+    }
+
+    private SortedSetValue sortedSet() {
+        return SortedSetValue.findOrCreate(keyspace, key);
+    }
+
+    private Bytes directoryKey() {
+        String name = key.toUtf8().substring(SetTarget.prefix(request.sorted()).length());
+        return Directory.key(request.sorted() ? Directory.SORTED_SET : Directory.SET, name, key);
+    }
+
+    private SetReply expire(Expiry expiry) {
+        if (!keyspace.expire(key, expiry)) {
+            return SetReply.of(0);
+        }
+        tx.put(directoryKey(), key, expiry);
+        return SetReply.of(1);
+    }
+
+    private SetReply perform(SetValue set) {
+        set.prefetch(request.members().stream().map(Member::array).toList());
+        return switch (request.operation()) {
+            case ADD -> count(member -> set.add(member.array()));
+            case REMOVE -> count(member -> set.remove(member.array()));
+            case FIND -> count(member -> set.contains(member.array()));
+            case POP ->
+                SetReply.of(
+                        0,
+                        set.pop(1, scheduler.random()).stream()
+                                .map(SetOperations::member)
+                                .toList());
+            case PAGE -> page(set);
+            default -> throw new IllegalArgumentException(request.operation() + " needs a sorted set");
+        };
+    }
+
+    private SetReply perform(SortedSetValue set) {
+        set.prefetch(request.members().stream()
+                .filter(member -> !member.bytes().isEmpty())
+                .map(Member::array)
+                .toList());
+        return switch (request.operation()) {
+            case ADD -> count(member -> set.put(member.array(), member.score()) == null);
+            case REMOVE -> count(member -> set.remove(member.array()));
+            case FIND -> {
+                Double score = set.score(first().array());
+                yield SetReply.of(0, score == null ? List.of() : List.of(new Member(Bytes.empty(), score)));
+            }
+            case POP -> pop(set, false);
+            case POP_HIGHEST -> pop(set, true);
+            case PAGE -> page(set);
+            case INCREMENT -> increment(set);
+            case RANK -> SetReply.of(set.rank(first().array()));
+            case DESCENDING_RANK -> {
+                long rank = set.rank(first().array());
+                yield SetReply.of(rank < 0 ? -1 : set.size() - 1 - rank);
+            }
+            case RANGE -> range(set.from(request.number(), false), request.limit());
+            case DESCENDING_RANGE -> range(set.from(set.size() - 1 - request.number(), true), request.limit());
+            default -> byScore(set);
+        };
+    }
+
+    private Member first() {
+        return request.members().get(0);
+    }
+
+    /** Applies a function to each member of the request, and counts the members for which it returns true. */
+    private SetReply count(Predicate<Member> action) {
+        long count = 0;
+        for (Member member : request.members()) {
+            count += action.test(member) ? 1 : 0;
+        }
+        return SetReply.of(count);
+    }
+
+    private static SetReply pop(SortedSetValue set, boolean highest) {
+        return SetReply.of(
+                0, set.pop(1, highest).stream().map(SetOperations::member).toList());
+    }
+
+    private SetReply increment(SortedSetValue set) {
+        double score = Objects.requireNonNullElse(set.score(first().array()), 0.0) + first().score();
+        if (Double.isNaN(score)) {
+            return SetReply.refused("the sum of opposite infinite scores is not a number; set the score with add");
+        }
+        set.put(first().array(), score);
+        return SetReply.of(0, List.of(new Member(Bytes.empty(), score)));
+    }
+
+    private SetReply byScore(SortedSetValue set) {
+        long from = set.rankOfScore(first().score(), false);
+        long to = Math.max(from, set.rankOfScore(request.members().get(1).score(), true));
+        if (request.operation() == SetRequest.Operation.RANGE_BY_SCORE) {
+            return range(set.from(from, false), Math.min(to - from, request.limit()));
+        }
+        if (request.operation() == SetRequest.Operation.REMOVE_BY_SCORE) {
+            set.removeRange(from, to);
+        }
+        return SetReply.of(to - from);
+    }
+
+    private static SetReply range(Iterator<Scored> source, long limit) {
+        List<Member> members = take(source, limit, MAX_RANGE_BYTES);
+        return members.size() < limit && source.hasNext()
+                ? SetReply.refused("the members in the range have more than 8 MiB; pass a smaller limit")
+                : SetReply.of(0, members);
+    }
+
+    /** Returns the members that follow the member in the request, or the first members if the request has none. */
+    private SetReply page(SortedSetValue set) {
+        long rank = request.members().isEmpty() ? 0 : set.rankOf(first().score(), first().array(), true);
+        Iterator<Scored> source = set.from(rank, false);
+        List<Member> members = take(source, PAGE_MEMBERS, PAGE_BYTES);
+        return SetReply.of(source.hasNext() ? 1 : 0, members);
+    }
+
+    private SetReply page(SetValue set) {
+        List<Member> members = new ArrayList<>();
+        long cursor = request.number();
+        long bytes = 0;
+        do {
+            int before = members.size();
+            cursor = set.scan(cursor, SCAN_STEP, member -> members.add(member(member)));
+            for (Member member : members.subList(before, members.size())) {
+                bytes += member.bytes().length();
+            }
+        } while (cursor != 0 && members.size() < PAGE_MEMBERS && bytes < PAGE_BYTES);
+        return SetReply.of(cursor, members);
+    }
+
+    private static List<Member> take(Iterator<Scored> source, long limit, int maxBytes) {
+        List<Member> members = new ArrayList<>();
+        long bytes = 0;
+        while (members.size() < limit && bytes <= maxBytes && source.hasNext()) {
+            Member member = member(source.next());
+            members.add(member);
+            bytes += member.bytes().length();
+        }
+        return members;
+    }
+
+    private static Member member(byte[] bytes) {
+        return new Member(UnsafeBytes.wrap(bytes), 0);
+    }
+
+    private static Member member(Scored scored) {
+        return new Member(UnsafeBytes.wrap(scored.member()), scored.score());
+    }
+}

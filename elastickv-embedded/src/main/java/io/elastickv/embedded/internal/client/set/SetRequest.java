@@ -1,0 +1,70 @@
+package io.elastickv.embedded.internal.client.set;
+
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.Writable;
+import java.util.List;
+
+/**
+ * One operation on a set or a sorted set.
+ *
+ * @param number a rank, a cursor or a time in milliseconds, depending on the operation
+ * @param limit the maximum number of members to return
+ * @param members the members; an operation on a range of scores has two empty members whose scores are the bounds
+ */
+record SetRequest(boolean sorted, Operation operation, long number, int limit, List<Member> members)
+        implements Writable {
+    /** The maximum number of members in a request or in its reply. */
+    static final int MAX_MEMBERS = 10_000;
+
+    private static final int VERSION = 1;
+    private static final List<Operation> OPERATIONS = List.of(Operation.values());
+
+    /** The position of a constant is sent to other nodes, so new constants must be added last. */
+    enum Operation {
+        SIZE,
+        CLEAR,
+        PERSIST,
+        EXPIRE_AFTER,
+        EXPIRE_AT,
+        ADD,
+        REMOVE,
+        FIND,
+        POP,
+        PAGE,
+        POP_HIGHEST,
+        INCREMENT,
+        RANK,
+        DESCENDING_RANK,
+        RANGE,
+        DESCENDING_RANGE,
+        RANGE_BY_SCORE,
+        COUNT_BY_SCORE,
+        REMOVE_BY_SCORE
+    }
+
+    /** Returns whether the operation can make the set larger. A node whose memory is full refuses such operations. */
+    boolean addsData() {
+        return operation == Operation.ADD || operation == Operation.INCREMENT;
+    }
+
+    @Override
+    public void writeTo(ByteWriter out) {
+        out.putByte(VERSION)
+                .putBoolean(sorted)
+                .putByte(OPERATIONS.indexOf(operation))
+                .putZigzag(number)
+                .putVarint(limit);
+        Member.writeAll(out, members);
+    }
+
+    static SetRequest read(ByteReader in) {
+        in.expectVersion(VERSION);
+        return new SetRequest(
+                in.getBoolean(),
+                in.getOneOf(OPERATIONS),
+                in.getZigzag(),
+                in.getVarint(MAX_MEMBERS),
+                Member.readAll(in));
+    }
+}

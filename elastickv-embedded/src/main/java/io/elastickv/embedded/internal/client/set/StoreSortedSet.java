@@ -1,0 +1,302 @@
+package io.elastickv.embedded.internal.client.set;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.DistributedSortedSet;
+import io.elastickv.api.Expiry;
+import io.elastickv.api.Transaction;
+import io.elastickv.embedded.internal.client.ApiMapping;
+import io.elastickv.embedded.internal.client.set.SetRequest.Operation;
+import io.elastickv.embedded.internal.client.set.SetTarget.Call;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Implements {@link DistributedSortedSet} and its asynchronous view. Immutable. */
+final class StoreSortedSet<E> implements DistributedSortedSet<E> {
+    private final SetTarget<E> target;
+
+    StoreSortedSet(SetTarget<E> target) {
+        this.target = target;
+    }
+
+    private Scored<E> decode(Member member) {
+        return new Scored<>(target.decode(member), member.score());
+    }
+
+    private List<Scored<E>> decodeAll(SetReply reply) {
+        return reply.members().stream().map(this::decode).toList();
+    }
+
+    private static List<Member> bounds(double min, double max) {
+        return List.of(
+                new Member(Bytes.empty(), SetTarget.checkScore(min)),
+                new Member(Bytes.empty(), SetTarget.checkScore(max)));
+    }
+
+    private Call<Integer> adding(Map<? extends E, Double> scores) {
+        return target.onAll(Operation.ADD, scores.entrySet(), entry -> target.encode(entry.getKey(), entry.getValue()));
+    }
+
+    private Call<Double> incrementing(E member, double delta) {
+        return new Call<>(
+                target.request(Operation.INCREMENT, target.encode(member, delta)),
+                reply -> reply.members().get(0).score());
+    }
+
+    private Call<OptionalDouble> scoreOf(E member) {
+        return new Call<>(
+                target.request(Operation.FIND, target.encode(member, 0)),
+                reply -> reply.members().stream().mapToDouble(Member::score).findFirst());
+    }
+
+    private Call<OptionalLong> rankOf(Operation operation, E member) {
+        return new Call<>(
+                target.request(operation, target.encode(member, 0)),
+                reply -> reply.number() < 0 ? OptionalLong.empty() : OptionalLong.of(reply.number()));
+    }
+
+    private Call<List<Scored<E>>> byRank(Operation operation, long rank, int limit) {
+        if (rank < 0) {
+            throw ApiMapping.invalid("rank = " + rank + ": must not be negative");
+        }
+        return new Call<>(target.request(operation, rank, limit, List.of()), this::decodeAll);
+    }
+
+    private Call<List<Scored<E>>> byScore(double min, double max, int limit) {
+        return new Call<>(target.request(Operation.RANGE_BY_SCORE, 0, limit, bounds(min, max)), this::decodeAll);
+    }
+
+    private Call<Long> counting(Operation operation, double min, double max) {
+        return new Call<>(target.request(operation, 0, 0, bounds(min, max)), SetReply::number);
+    }
+
+    private Call<Optional<Scored<E>>> popping(Operation operation) {
+        return new Call<>(
+                target.request(operation), reply -> decodeAll(reply).stream().findFirst());
+    }
+
+    @Override
+    public String name() {
+        return target.name();
+    }
+
+    @Override
+    public Bytes storeKey() {
+        return target.key();
+    }
+
+    @Override
+    public boolean add(E member, double score) {
+        return target.run(target.onOne(Operation.ADD, member, score));
+    }
+
+    @Override
+    public int addAll(Map<? extends E, Double> scores) {
+        return target.run(adding(scores));
+    }
+
+    @Override
+    public double incrementScore(E member, double delta) {
+        return target.run(incrementing(member, delta));
+    }
+
+    @Override
+    public OptionalDouble score(E member) {
+        return target.run(scoreOf(member));
+    }
+
+    @Override
+    public OptionalLong rank(E member) {
+        return target.run(rankOf(Operation.RANK, member));
+    }
+
+    @Override
+    public OptionalLong descendingRank(E member) {
+        return target.run(rankOf(Operation.DESCENDING_RANK, member));
+    }
+
+    @Override
+    public List<Scored<E>> range(long rank, int limit) {
+        return target.run(byRank(Operation.RANGE, rank, limit));
+    }
+
+    @Override
+    public List<Scored<E>> descendingRange(long rank, int limit) {
+        return target.run(byRank(Operation.DESCENDING_RANGE, rank, limit));
+    }
+
+    @Override
+    public List<Scored<E>> rangeByScore(double min, double max, int limit) {
+        return target.run(byScore(min, max, limit));
+    }
+
+    @Override
+    public long countByScore(double min, double max) {
+        return target.run(counting(Operation.COUNT_BY_SCORE, min, max));
+    }
+
+    @Override
+    public long removeByScore(double min, double max) {
+        return target.run(counting(Operation.REMOVE_BY_SCORE, min, max));
+    }
+
+    @Override
+    public Optional<Scored<E>> popLowest() {
+        return target.run(popping(Operation.POP));
+    }
+
+    @Override
+    public Optional<Scored<E>> popHighest() {
+        return target.run(popping(Operation.POP_HIGHEST));
+    }
+
+    @Override
+    public boolean remove(E member) {
+        return target.run(target.onOne(Operation.REMOVE, member, 0));
+    }
+
+    @Override
+    public int removeAll(Collection<? extends E> members) {
+        return target.run(target.removeAll(members));
+    }
+
+    @Override
+    public long size() {
+        return target.run(target.size());
+    }
+
+    @Override
+    public void clear() {
+        target.run(target.clear());
+    }
+
+    @Override
+    public boolean expire(Expiry expiry) {
+        return target.run(target.expire(expiry));
+    }
+
+    @Override
+    public Iterator<Scored<E>> iterator() {
+        return new MemberPages<>(target, this::decode);
+    }
+
+    @Override
+    public DistributedSortedSet<E> in(Transaction transaction) {
+        return new StoreSortedSet<>(target.in(transaction));
+    }
+
+    @Override
+    public Async<E> async() {
+        target.checkNotInTransaction();
+        return new AsyncView();
+    }
+
+    @Override
+    public String toString() {
+        return target.toString();
+    }
+
+    private final class AsyncView implements Async<E> {
+        @Override
+        public CompletableFuture<Boolean> add(E member, double score) {
+            return target.start(() -> target.onOne(Operation.ADD, member, score));
+        }
+
+        @Override
+        public CompletableFuture<Integer> addAll(Map<? extends E, Double> scores) {
+            return target.start(() -> adding(scores));
+        }
+
+        @Override
+        public CompletableFuture<Double> incrementScore(E member, double delta) {
+            return target.start(() -> incrementing(member, delta));
+        }
+
+        @Override
+        public CompletableFuture<OptionalDouble> score(E member) {
+            return target.start(() -> scoreOf(member));
+        }
+
+        @Override
+        public CompletableFuture<OptionalLong> rank(E member) {
+            return target.start(() -> rankOf(Operation.RANK, member));
+        }
+
+        @Override
+        public CompletableFuture<OptionalLong> descendingRank(E member) {
+            return target.start(() -> rankOf(Operation.DESCENDING_RANK, member));
+        }
+
+        @Override
+        public CompletableFuture<List<Scored<E>>> range(long rank, int limit) {
+            return target.start(() -> byRank(Operation.RANGE, rank, limit));
+        }
+
+        @Override
+        public CompletableFuture<List<Scored<E>>> descendingRange(long rank, int limit) {
+            return target.start(() -> byRank(Operation.DESCENDING_RANGE, rank, limit));
+        }
+
+        @Override
+        public CompletableFuture<List<Scored<E>>> rangeByScore(double min, double max, int limit) {
+            return target.start(() -> byScore(min, max, limit));
+        }
+
+        @Override
+        public CompletableFuture<Long> countByScore(double min, double max) {
+            return target.start(() -> counting(Operation.COUNT_BY_SCORE, min, max));
+        }
+
+        @Override
+        public CompletableFuture<Long> removeByScore(double min, double max) {
+            return target.start(() -> counting(Operation.REMOVE_BY_SCORE, min, max));
+        }
+
+        @Override
+        public CompletableFuture<Optional<Scored<E>>> popLowest() {
+            return target.start(() -> popping(Operation.POP));
+        }
+
+        @Override
+        public CompletableFuture<Optional<Scored<E>>> popHighest() {
+            return target.start(() -> popping(Operation.POP_HIGHEST));
+        }
+
+        @Override
+        public CompletableFuture<Boolean> remove(E member) {
+            return target.start(() -> target.onOne(Operation.REMOVE, member, 0));
+        }
+
+        @Override
+        public CompletableFuture<Integer> removeAll(Collection<? extends E> members) {
+            return target.start(() -> target.removeAll(members));
+        }
+
+        @Override
+        public CompletableFuture<Long> size() {
+            return target.start(target::size);
+        }
+
+        @Override
+        public CompletableFuture<@Nullable Void> clear() {
+            return target.start(target::clear).thenAccept(existed -> {});
+        }
+
+        @Override
+        public CompletableFuture<Boolean> expire(Expiry expiry) {
+            return target.start(() -> target.expire(expiry));
+        }
+
+        @Override
+        public CompletableFuture<@Nullable Void> forEach(Consumer<? super Scored<E>> action) {
+            return new MemberPages<Scored<E>>(target, StoreSortedSet.this::decode).forEachAsync(action);
+        }
+    }
+}
