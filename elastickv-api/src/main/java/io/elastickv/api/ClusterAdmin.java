@@ -262,6 +262,22 @@ public interface ClusterAdmin {
     }
 
     /**
+     * Lists the queues, sets, sorted sets and topics with their sizes. A queue is listed from its first message until
+     * the queue is cleared, a set while the set has elements, and a topic while the topic has subscribers. The list is
+     * not a consistent snapshot. The cost depends on the number of collections, but not on their sizes.
+     *
+     * @param limitPerKind the maximum number of collections of each kind; the first names in order are listed
+     * @param timeout the maximum time to wait
+     * @return the collections, ordered by kind and then by name
+     * @throws InvalidRequestException if the limit is not positive
+     * @throws UnavailableException if a shard did not answer in time, or if some nodes run a release without this
+     *     method
+     */
+    default List<CollectionInfo> collections(int limitPerKind, Duration timeout) {
+        throw new UnsupportedOperationException("this implementation does not support collections");
+    }
+
+    /**
      * Lists the watched keys, prefixes and maps. A watch stays in the list for 15 minutes after its last subscriber has
      * left. During that time, the cluster keeps recording the changes for the watch, so that a subscriber can resume.
      *

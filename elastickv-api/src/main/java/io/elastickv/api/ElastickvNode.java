@@ -80,6 +80,20 @@ public interface ElastickvNode extends AutoCloseable {
     }
 
     /**
+     * Returns the work queue with the given name. A queue does not have to be created first, and the same name refers
+     * to the same queue on every node.
+     *
+     * @param <T> the type of the messages
+     * @param name the name of the queue, which may be any string of 1 to 256 characters
+     * @param codec the codec that converts messages to and from bytes
+     * @return the queue
+     * @throws InvalidRequestException if the name is empty or too long
+     */
+    default <T> DistributedQueue<T> queue(String name, Codec<T> codec) {
+        throw new UnsupportedOperationException("queue");
+    }
+
+    /**
      * Returns the topic with the given name. A topic does not have to be created first, and the same name refers to the
      * same topic on every node.
      *

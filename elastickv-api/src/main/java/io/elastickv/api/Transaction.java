@@ -1,5 +1,6 @@
 package io.elastickv.api;
 
+import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -228,6 +229,48 @@ public interface Transaction {
      */
     default <K> void delete(DistributedMap<K, ?> map, K key) {
         delete(map.storeKey(key));
+    }
+
+    /**
+     * Adds a message to a queue when this transaction commits.
+     *
+     * @param <T> the type of the queue's messages
+     * @param queue a queue obtained from {@link ElastickvNode#queue}
+     * @param message the message
+     * @return the ID that the message will have if this attempt of the transaction commits
+     * @throws IllegalArgumentException if the queue was not obtained from a node
+     */
+    default <T> long enqueue(DistributedQueue<T> queue, T message) {
+        return enqueue(queue, message, Duration.ZERO);
+    }
+
+    /**
+     * Adds a delayed message to a queue when this transaction commits.
+     *
+     * @param <T> the type of the queue's messages
+     * @param queue a queue obtained from {@link ElastickvNode#queue}
+     * @param message the message
+     * @param delay the time after which the message can be received; zero or a negative value means no delay
+     * @return the ID that the message will have if this attempt of the transaction commits
+     * @throws IllegalArgumentException if the queue was not obtained from a node
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default <T> long enqueue(DistributedQueue<T> queue, T message, Duration delay) {
+        throw new UnsupportedOperationException("enqueue");
+    }
+
+    /**
+     * Deletes a received message from its queue when this transaction commits. At most one acknowledgement of a message
+     * succeeds. A transaction that writes only if this method returns true therefore processes the message exactly
+     * once.
+     *
+     * @param message a message received from a queue
+     * @return true if the commit will delete the message, or false if the delivery is {@linkplain QueueMessage stale}
+     * @throws IllegalArgumentException if the message was not received from a node's queue
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default boolean acknowledge(QueueMessage<?> message) {
+        throw new UnsupportedOperationException("acknowledge");
     }
 
     /**

@@ -54,6 +54,7 @@ final class ArchitectureTest {
             "backup",
             "memory",
             "client.inventory",
+            "client.queue",
             "client.topic",
             "client.coordination",
             "client.map",

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.ClusterAdmin;
+import io.elastickv.api.CollectionInfo;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.LockInfo;
 import io.elastickv.api.MapInfo;
@@ -107,6 +108,11 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin {
     @Override
     public List<MapInfo> maps(Duration timeout) {
         return inventory.maps(timeout);
+    }
+
+    @Override
+    public List<CollectionInfo> collections(int limitPerKind, Duration timeout) {
+        return inventory.collections(limitPerKind, timeout);
     }
 
     @Override

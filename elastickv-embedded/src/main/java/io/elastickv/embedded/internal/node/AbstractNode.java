@@ -5,6 +5,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.Coordination;
 import io.elastickv.api.DistributedMap;
+import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.DistributedSet;
 import io.elastickv.api.DistributedSortedSet;
 import io.elastickv.api.ElastickvNode;
@@ -70,6 +71,11 @@ public abstract class AbstractNode implements ElastickvNode, NodeInternals.Provi
     @Override
     public Watch<Bytes, Bytes> watchPrefix(Bytes prefix) {
         return services().watch(prefix, false);
+    }
+
+    @Override
+    public <T> DistributedQueue<T> queue(String name, Codec<T> codec) {
+        return services().queues.queue(name, codec);
     }
 
     @Override

@@ -21,6 +21,7 @@ import io.elastickv.embedded.internal.client.map.MapServices;
 import io.elastickv.embedded.internal.client.map.SizeBounds;
 import io.elastickv.embedded.internal.client.map.StoreMap;
 import io.elastickv.embedded.internal.client.map.StorePartitionedMap;
+import io.elastickv.embedded.internal.client.queue.NodeQueues;
 import io.elastickv.embedded.internal.client.set.Sets;
 import io.elastickv.embedded.internal.client.topic.NodeMessages;
 import io.elastickv.embedded.internal.client.txn.CallExecutor;
@@ -60,6 +61,7 @@ public final class NodeServices {
     final NodeCoordination coordination;
     final Functions functions;
     final NodeInternals internals;
+    final NodeQueues queues;
     final Sets sets;
     final ServiceContext context;
     final LocalStatistics statistics;
@@ -114,6 +116,7 @@ public final class NodeServices {
         this.functions = nodeFunctions;
         this.sets = new Sets(store, nodeFunctions);
         this.internals = new StoreInternals(store, nodeFunctions);
+        this.queues = new NodeQueues(store, nodeFunctions, callbacks.functions(), callbacks.executor());
         this.inventory =
                 new Inventory(store, context.rpc(), context.threads().readers(), this::memory, polls::subscribers);
         this.statistics = new LocalStatistics(context, this::memory, executor, coordination.waits(), polls);

@@ -100,6 +100,15 @@ public final class NodeFunctions implements Functions {
                 false));
     }
 
+    /**
+     * Calls a transaction function for a built-in service that limits the number of its calls itself, so a busy node
+     * does not refuse the call. The future completes on any thread, including an event loop.
+     */
+    public CompletableFuture<Bytes> callDirectly(String name, List<Bytes> keys, Bytes argument, Duration timeout) {
+        return Futures.guarded(
+                () -> start(store.direct().withTimeout(timeout), newRequest(name, true, keys, argument), true));
+    }
+
     private CompletableFuture<Bytes> onCallbackThread(Supplier<CompletableFuture<Bytes>> call) {
         return Futures.guarded(call).whenCompleteAsync((answer, failure) -> {}, store::callback);
     }

@@ -1,10 +1,12 @@
 package io.elastickv.embedded.internal.client.inventory;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.CollectionInfo;
 import io.elastickv.api.MapInfo;
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.WatchInfo;
+import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.codec.ByteReader;
@@ -74,6 +76,18 @@ public final class Inventory {
                 .map(map -> new MapInfo(ReservedKeys.mapName(map.id()), map.entries(), map.bytes(), map.estimated()))
                 .sorted(Comparator.comparing(MapInfo::name))
                 .toList();
+    }
+
+    /** Returns the first queues, sets, sorted sets and topics, ordered by kind and name. */
+    public List<CollectionInfo> collections(int limitPerKind, Duration timeout) {
+        if (limitPerKind < 1) {
+            throw ApiMapping.invalid("limitPerKind = " + limitPerKind + ": must be positive");
+        }
+        Store limited = store.withTimeout(timeout);
+        long deadlineNanos = limited.deadlineNanos();
+        limited.await(false, ThirdVersion::await);
+        List<CollectionInfo> found = CollectionListing.read(limited, limitPerKind, deadlineNanos);
+        return List.copyOf(found);
     }
 
     /** Returns the watches, with their subscribers on all nodes that answer. */

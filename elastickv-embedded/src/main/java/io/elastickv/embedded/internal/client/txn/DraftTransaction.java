@@ -2,10 +2,12 @@ package io.elastickv.embedded.internal.client.txn;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedMap;
+import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.Fence;
 import io.elastickv.api.KeyInfo;
 import io.elastickv.api.KeyRange;
+import io.elastickv.api.QueueMessage;
 import io.elastickv.api.Topic;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnsafeBytes;
@@ -308,6 +310,21 @@ final class DraftTransaction implements Transaction, NodeInternals.InternalTrans
         if (draft.overlay != null) {
             draft.overlay.update(key, write);
         }
+    }
+
+    @Override
+    public <T> long enqueue(DistributedQueue<T> queue, T message, Duration delay) {
+        return TransactionalQueue.of(queue).enqueueIn(this, message, delay);
+    }
+
+    @Override
+    public boolean acknowledge(QueueMessage<?> message) {
+        return TransactionalQueue.Message.of(message).acknowledgeIn(this);
+    }
+
+    /** See {@link Attempt#leaderMillis}. */
+    long leaderMillis(Bytes key) {
+        return attempt.leaderMillis(key);
     }
 
     /** Writes a system entry, which does not count against the limits. */

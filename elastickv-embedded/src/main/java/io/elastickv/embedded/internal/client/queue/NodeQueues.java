@@ -1,0 +1,153 @@
+package io.elastickv.embedded.internal.client.queue;
+
+import io.elastickv.api.Codec;
+import io.elastickv.api.DistributedQueue;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.ThirdVersion;
+import io.elastickv.embedded.internal.client.function.NodeFunctions;
+import io.elastickv.embedded.internal.client.hidden.StoreInternals;
+import io.elastickv.embedded.internal.client.queue.QueueRequest.Action;
+import io.elastickv.embedded.internal.client.queue.QueueRequest.Enqueue;
+import io.elastickv.embedded.internal.client.queue.QueueRequest.Settlement;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.routing.MemoryLimits;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/** The work queues of one node. Thread-safe. */
+public final class NodeQueues {
+    private static final String FUNCTION = "ekv:queue";
+
+    /** The estimated heap memory of a waiting enqueue, in addition to the message. */
+    private static final int ENQUEUE_OVERHEAD_BYTES = 256;
+
+    /** Completes futures on the application's callback executor. */
+    final Store store;
+
+    /** Completes futures on any thread. */
+    final Store direct;
+
+    final NodeInternals internals;
+    final Executor decoding;
+    final Executor handlers;
+
+    private final NodeFunctions functions;
+    private final Map<String, QueueCalls> callsByName = new ConcurrentHashMap<>();
+    private final AtomicLong pendingBytes = new AtomicLong();
+
+    /**
+     * Creates the queues of a node, and registers the function that changes queues.
+     *
+     * @param decoding decodes messages for blocked callers, and must not be the application's executor
+     * @param handlers runs the handlers of listeners, which may block
+     */
+    public NodeQueues(Store store, NodeFunctions functions, Executor decoding, Executor handlers) {
+        this.store = store;
+        this.direct = store.direct().patient();
+        this.functions = functions;
+        this.internals = new StoreInternals(direct, functions);
+        this.decoding = decoding;
+        this.handlers = handlers;
+        functions.registerTransaction(FUNCTION, (transaction, keys, argument) -> {
+            QueueRequest request =
+                    ByteReader.decode("a queue request", UnsafeBytes.array(argument), QueueRequest::read);
+            QueueAnswer answer = new StoredQueue(store, transaction, QueueKeys.ofHead(keys.get(0))).apply(request);
+            return UnsafeBytes.wrap(ByteWriter.encode(answer));
+        });
+    }
+
+    /** Implements {@link io.elastickv.api.ElastickvNode#queue}. */
+    public <T> DistributedQueue<T> queue(String name, Codec<T> codec) {
+        return new StoreQueue<>(this, new QueueKeys(name), Objects.requireNonNull(codec, "codec"));
+    }
+
+    /** Counts the messages of a queue without writing to the log. */
+    public static CompletableFuture<DistributedQueue.Counts> count(Store store, String name) {
+        return QueueReads.count(store, new QueueKeys(name));
+    }
+
+    static UnavailableException closed() {
+        return new UnavailableException("the node is closed or has stopped serving");
+    }
+
+    /** @param blocking whether a thread waits for the result, in which case a busy node does not refuse the message */
+    CompletableFuture<Long> enqueue(QueueKeys keys, Enqueue enqueue, boolean blocking) {
+        if (!blocking && pendingBytes.get() > MemoryLimits.HERE.pendingBytes()) {
+            return CompletableFuture.failedFuture(new OverloadedException(
+                    "too many messages are waiting to be enqueued on this node; wait for earlier futures, then retry",
+                    Duration.ofMillis(10)));
+        }
+        long bytes = (long) ENQUEUE_OVERHEAD_BYTES + enqueue.message().length();
+        pendingBytes.addAndGet(bytes);
+        PendingOperation<Enqueue, Long> pending = pending(enqueue);
+        add(keys, calls -> calls.addEnqueue(pending)).advance();
+        CompletableFuture<Long> released =
+                pending.result().whenComplete((id, failure) -> pendingBytes.addAndGet(-bytes));
+        // An interrupted caller cancels the returned future, which must not prevent the release of the bytes.
+        return released.copy();
+    }
+
+    CompletableFuture<Boolean> settle(QueueKeys keys, Action action, Receipt receipt, long millis) {
+        PendingOperation<Settlement, Boolean> pending = pending(new Settlement(action, receipt, millis));
+        add(keys, calls -> calls.addSettlement(pending)).advance();
+        return pending.result();
+    }
+
+    /** If the settlement fails, the message is delivered again after its visibility timeout. */
+    void settleInBackground(QueueKeys keys, Action action, Receipt receipt, long millis) {
+        Futures.ignore(settle(keys, action, receipt, millis), "settling a message that no consumer has accepted");
+    }
+
+    void receive(QueueKeys keys, Waiter waiter) {
+        QueueCalls chosen = add(keys, calls -> calls.addWaiter(waiter));
+        chosen.watch(waiter);
+        chosen.advance();
+    }
+
+    private <O, R> PendingOperation<O, R> pending(O operation) {
+        return new PendingOperation<>(operation, store.deadlineNanos(), new CompletableFuture<>());
+    }
+
+    private QueueCalls add(QueueKeys keys, Predicate<QueueCalls> addition) {
+        while (true) {
+            QueueCalls calls = callsByName.computeIfAbsent(keys.name, name -> new QueueCalls(this, keys));
+            if (addition.test(calls)) {
+                return calls;
+            }
+        }
+    }
+
+    void forget(QueueKeys keys, QueueCalls retired) {
+        callsByName.remove(keys.name, retired);
+    }
+
+    /** Calls the queue function as soon as cluster version 3 is active. The future completes on any thread. */
+    CompletableFuture<QueueAnswer> call(QueueKeys keys, QueueRequest request, long deadlineNanos) {
+        return ThirdVersion.await(direct.until(deadlineNanos))
+                .thenCompose(active -> functions.callDirectly(
+                        FUNCTION,
+                        List.of(keys.head),
+                        UnsafeBytes.wrap(ByteWriter.encode(request)),
+                        Duration.ofNanos(Math.max(1, deadlineNanos - store.nanoTime()))))
+                .thenApply(answer -> ByteReader.decode("a queue answer", UnsafeBytes.array(answer), QueueAnswer::read));
+    }
+
+    /** Runs an operation, and returns a future that completes on the application's callback executor. */
+    <R> CompletableFuture<R> async(Supplier<CompletableFuture<R>> operation) {
+        return Futures.guarded(operation).whenCompleteAsync((result, failure) -> {}, store::callback);
+    }
+}

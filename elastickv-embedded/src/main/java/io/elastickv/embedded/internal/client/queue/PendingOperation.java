@@ -1,0 +1,10 @@
+package io.elastickv.embedded.internal.client.queue;
+
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * An enqueue or a settlement that has not been answered yet.
+ *
+ * @param result completes on any thread
+ */
+record PendingOperation<O, R>(O operation, long deadlineNanos, CompletableFuture<R> result) {}

@@ -1,0 +1,54 @@
+package io.elastickv.embedded.internal.client.queue;
+
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.Writable;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of the queue function. The result contains no messages, so it always fits the size limit for the results
+ * that are stored for repeated calls.
+ *
+ * @param ids the ID of each enqueued message
+ * @param settled for each settlement, whether its receipt was still valid
+ * @param deliveries the receipts for the first demands. The remaining demands got no message.
+ * @param empty says when to try again if a demand got nothing because no message was available, and is null otherwise
+ */
+record QueueAnswer(
+        List<Long> ids,
+        List<Boolean> settled,
+        List<List<Receipt>> deliveries,
+        @Nullable Empty empty) implements Writable {
+
+    private static final int FORMAT = 1;
+
+    /**
+     * The events after which an empty queue may have a message again.
+     *
+     * @param headVersion the version of the queue's head, or 0 if the head is absent or its version is not known yet
+     * @param dueInMillis the time until the next timer is due, or 0 if there is no timer
+     */
+    record Empty(long headVersion, long dueInMillis) {}
+
+    static QueueAnswer read(ByteReader in) {
+        in.expectVersion(FORMAT);
+        return new QueueAnswer(
+                in.getList(in.getCount(Long.BYTES), in::getLong),
+                in.getList(in.getCount(1), in::getBoolean),
+                in.getList(in.getCount(1), () -> in.getList(in.getCount(Receipt.MIN_BYTES), () -> Receipt.read(in))),
+                in.getBoolean() ? new Empty(in.getLong(), in.getVarint()) : null);
+    }
+
+    @Override
+    public void writeTo(ByteWriter out) {
+        out.putByte(FORMAT).putVarint(ids.size()).putEach(ids, out::putLong);
+        out.putVarint(settled.size()).putEach(settled, out::putBoolean);
+        out.putVarint(deliveries.size());
+        deliveries.forEach(receipts -> out.putVarint(receipts.size()).putEach(receipts, out::put));
+        out.putBoolean(empty != null);
+        if (empty != null) {
+            out.putLong(empty.headVersion).putVarint(empty.dueInMillis);
+        }
+    }
+}

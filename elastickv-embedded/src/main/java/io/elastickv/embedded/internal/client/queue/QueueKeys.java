@@ -1,0 +1,141 @@
+package io.elastickv.embedded.internal.client.queue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codec;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.KeyRange;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.api.internal.Directory;
+import io.elastickv.api.internal.HiddenKeys;
+import io.elastickv.embedded.internal.client.ApiMapping;
+import io.elastickv.embedded.internal.client.PartitionSource;
+import io.elastickv.embedded.internal.client.RangeFormat;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.StoreRange;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.function.BiFunction;
+
+/**
+ * Builds the hidden keys of one queue. All keys are in the slot of the queue's name and have a common prefix, so one
+ * range deletion clears the queue. docs/formats.md describes the layout.
+ */
+final class QueueKeys {
+
+    /** The ranges in which the timers of messages are ordered by time. */
+    enum Index {
+        /** The delayed, rejected and returned messages, by the time at which they can be received. */
+        SCHEDULED('s'),
+        /** The received messages, by the time at which they are delivered again. */
+        RECEIVED('r'),
+        /**
+         * The messages that have been received for the last time. Such a message is a dead letter once its time has
+         * passed, so no write is needed when the visibility timeout ends.
+         */
+        LAST_DELIVERY('l');
+
+        private final byte kind;
+
+        Index(char kind) {
+            this.kind = (byte) kind;
+        }
+    }
+
+    private static final int MAX_NAME_LENGTH = 256;
+    private static final byte HEAD = 'h';
+    private static final byte MESSAGE = 'm';
+    private static final byte EXTENSION = 'e';
+    private static final int TIMER_SUFFIX_BYTES = 2 * Long.BYTES + Integer.BYTES;
+    private static final Codec<Bytes> BOUNDS = Codecs.of("Bytes", bound -> bound, bound -> bound);
+
+    final String name;
+    final int slot;
+    final Bytes head;
+    private final byte[] prefix;
+
+    QueueKeys(String name) {
+        if (name.isEmpty() || name.length() > MAX_NAME_LENGTH) {
+            throw ApiMapping.invalid("The queue name has " + name.length() + " characters. Use a name of 1 to "
+                    + MAX_NAME_LENGTH + " characters.");
+        }
+        byte[] text = name.getBytes(UTF_8);
+        this.name = new String(text, UTF_8);
+        this.slot = KeySlot.of(text);
+        this.prefix = ByteWriter.encode(out -> out.putBytes(text));
+        this.head = key(start(HEAD, 0));
+    }
+
+    /** Returns the keys of the queue whose head is stored under the given key. */
+    static QueueKeys ofHead(Bytes head) {
+        return new QueueKeys(ByteReader.decodeNext(
+                "the key of a queue",
+                ByteBuffer.wrap(HiddenKeys.nameOf(head)),
+                in -> new String(in.getBytes(head.length()), UTF_8)));
+    }
+
+    private ByteBuffer start(byte kind, int furtherBytes) {
+        return ByteBuffer.allocate(prefix.length + 1 + furtherBytes).put(prefix).put(kind);
+    }
+
+    private Bytes key(ByteBuffer keyName) {
+        return HiddenKeys.of(HiddenKeys.QUEUE, slot, keyName.array());
+    }
+
+    Bytes directoryEntry() {
+        return Directory.key(Directory.QUEUE, name, head);
+    }
+
+    Bytes message(long id) {
+        return key(start(MESSAGE, Long.BYTES).putLong(id));
+    }
+
+    /** Returns the key of the entry that holds the current time of a timer that a consumer has extended. */
+    Bytes extension(long id) {
+        return key(start(EXTENSION, Long.BYTES).putLong(id));
+    }
+
+    Bytes timer(Index index, long dueMillis, long id) {
+        return key(start(index.kind, 2 * Long.BYTES).putLong(dueMillis).putLong(id));
+    }
+
+    /** Returns the timers of an index. The bounds of the range come from {@link #position} or {@link #endOfDue}. */
+    KeyRange<Bytes, MessageTimer> timers(Store store, Index index) {
+        return range(store, start(index.kind, 0).array(), (key, stored) -> {
+            ByteBuffer fields = ByteBuffer.wrap(UnsafeBytes.array(key)).position(key.length() - TIMER_SUFFIX_BYTES);
+            return Map.entry(key, MessageTimer.decode(index, fields.getLong(), fields.getLong(), stored.value()));
+        });
+    }
+
+    /** Returns the bound that separates the timers that are due at the given time from the later timers. */
+    static Bytes endOfDue(long nowMillis) {
+        return position(nowMillis + 1, 0);
+    }
+
+    /** Returns the bound that directly precedes the timer with the given time and message ID. */
+    static Bytes position(long dueMillis, long id) {
+        return UnsafeBytes.wrap(ByteBuffer.allocate(2 * Long.BYTES)
+                .putLong(dueMillis)
+                .putLong(id)
+                .array());
+    }
+
+    KeyRange<Bytes, VersionedValue> messages(Store store) {
+        return range(store, start(MESSAGE, 0).array(), Map::entry);
+    }
+
+    KeyRange<Bytes, VersionedValue> everything(Store store) {
+        return range(store, prefix, Map::entry);
+    }
+
+    private <V> KeyRange<Bytes, V> range(
+            Store store, byte[] namePrefix, BiFunction<Bytes, VersionedValue, Map.Entry<Bytes, V>> decoder) {
+        byte[] keyPrefix = UnsafeBytes.array(HiddenKeys.prefix(HiddenKeys.QUEUE, slot, namePrefix));
+        return new StoreRange<>(store, new PartitionSource(slot), new RangeFormat<>(keyPrefix, BOUNDS, decoder));
+    }
+}

@@ -1,0 +1,25 @@
+package io.elastickv.embedded.internal.client.queue;
+
+import io.elastickv.embedded.internal.client.queue.QueueRequest.Demand;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** A consumer that waits for messages. The lock of the queue's {@link QueueCalls} guards the mutable fields. */
+final class Waiter {
+    /** Completes on any thread, with an empty list after the timeout. Cancelling the future ends the wait. */
+    final CompletableFuture<List<Delivery>> result = new CompletableFuture<>();
+
+    final Demand demand;
+    final long deadlineNanos;
+
+    /** The position in the order in which the queue's operations have arrived. */
+    long arrival;
+
+    /** Whether the timeout has passed, and the consumer only waits for its first check of the queue. */
+    boolean overdue;
+
+    Waiter(Demand demand, long deadlineNanos) {
+        this.demand = demand;
+        this.deadlineNanos = deadlineNanos;
+    }
+}

@@ -1,0 +1,81 @@
+package io.elastickv.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedQueue;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.QueueMessage;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests the work queue on a full node and with a long backlog. */
+class QueueLimitsIT {
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    @Test
+    void consumersEmptyAQueueOnAFullNode() {
+        try (LocalCluster cluster = Ballast.smallCluster(1)) {
+            DistributedQueue<String> queue = cluster.node(0).queue("jobs", Codecs.utf8());
+            List.of("a", "b", "c").forEach(queue::enqueue);
+            Ballast.fill(cluster);
+            assertThatThrownBy(() -> queue.enqueue("d")).isInstanceOf(OverloadedException.class);
+
+            assertThat(queue.receive(PATIENCE).orElseThrow().reject(Duration.ZERO))
+                    .isTrue();
+            for (int i = 0; i < 3; i++) {
+                QueueMessage<String> message = queue.receive(PATIENCE).orElseThrow();
+                // The refused messages share calls with the operations of the consumer.
+                var refused = List.of(queue.enqueueAsync("e"), queue.enqueueAsync("f"));
+                assertThat(message.extend(PATIENCE)).isTrue();
+                assertThat(message.acknowledge()).isTrue();
+                refused.forEach(each -> assertThatThrownBy(each::join).hasCauseInstanceOf(OverloadedException.class));
+            }
+            assertThat(queue.counts().size()).isZero();
+        }
+    }
+
+    /** {@code -Delastickv.queue.backlog} sets the number of messages. */
+    @Test
+    @Tag("soak")
+    void aLongBacklogIsDeliveredInOrder() {
+        long backlog = Long.getLong("elastickv.queue.backlog", 1_000_000);
+        try (LocalCluster cluster =
+                LocalCluster.builder().nodes(1).requestTimeout(PATIENCE).startAndAwaitReady()) {
+            DistributedQueue<Long> queue = cluster.node(0).queue("backlog", Codecs.int64());
+            long startNanos = System.nanoTime();
+            for (long from = 0; from < backlog; from += 2_000) {
+                LongStream.range(from, Math.min(backlog, from + 2_000))
+                        .mapToObj(queue::enqueueAsync)
+                        .toList()
+                        .forEach(CompletableFuture::join);
+            }
+            assertThat(queue.counts().ready()).isEqualTo(backlog);
+            long filledNanos = System.nanoTime();
+            long expected = 0;
+            while (expected < backlog / 2) {
+                List<CompletableFuture<Boolean>> acknowledgements = new ArrayList<>();
+                for (QueueMessage<Long> message : queue.receive(256, PATIENCE)) {
+                    assertThat(message.value()).isEqualTo(expected++);
+                    acknowledgements.add(message.acknowledgeAsync());
+                }
+                assertThat(acknowledgements).isNotEmpty().allMatch(CompletableFuture::join);
+            }
+            assertThat(queue.counts().ready()).isEqualTo(backlog - expected);
+            long consumedNanos = System.nanoTime();
+            queue.clear();
+            assertThat(queue.counts().size()).isZero();
+            System.out.printf(
+                    "filled in %s, consumed half in %s, cleared in %s%n",
+                    Duration.ofNanos(filledNanos - startNanos),
+                    Duration.ofNanos(consumedNanos - filledNanos),
+                    Duration.ofNanos(System.nanoTime() - consumedNanos));
+        }
+    }
+}
