@@ -24,6 +24,7 @@ record ContentionRun(
         WAITERS,
         ONE_SLOT,
         CROSS_SLOT,
+        QUEUE,
         WATCH,
         PLAIN
     }
@@ -56,6 +57,7 @@ record ContentionRun(
                 case WAITERS -> new LockRun(turns, cluster).idleWaiters();
                 case ONE_SLOT -> new JobQueueRun(turns, cluster, valueBytes).withinSlot();
                 case CROSS_SLOT -> new JobQueueRun(turns, cluster, valueBytes).acrossSlots(baseline);
+                case QUEUE -> new WorkQueueRun(turns, cluster, keyCount, valueBytes).run();
                 case WATCH -> new WatchRun(turns, cluster, keyCount, valueBytes, outstanding).run();
                 case PLAIN -> throw new IllegalArgumentException("the part 'plain' starts its own clusters");
             };

@@ -10,6 +10,7 @@ import io.elastickv.embedded.workloads.ElectionWorkload;
 import io.elastickv.embedded.workloads.EphemeralWorkload;
 import io.elastickv.embedded.workloads.LockWorkload;
 import io.elastickv.embedded.workloads.MirrorWorkload;
+import io.elastickv.embedded.workloads.QueueWorkload;
 import io.elastickv.embedded.workloads.RangeWorkload;
 import io.elastickv.embedded.workloads.TransactionFunctionWorkload;
 import io.elastickv.embedded.workloads.TransactionWorkload;
@@ -40,9 +41,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests locks, elections, ephemeral entries, watches, functions and transactions while five processes are partitioned,
- * killed and paused. Meanwhile, shards split, merge and move, and the callers are cut off in the middle of operations.
- * {@code -Delastickv.chaos.seconds} and {@code -Delastickv.chaos.seed} work as in {@link PartitionIT}.
+ * Tests locks, elections, ephemeral entries, watches, queues, functions and transactions while five processes are
+ * partitioned, killed and paused. Meanwhile, shards split, merge and move, and the callers are cut off in the middle of
+ * operations. {@code -Delastickv.chaos.seconds} and {@code -Delastickv.chaos.seed} work as in {@link PartitionIT}.
  */
 @Tag("netns")
 @Tag("alone")
@@ -58,6 +59,7 @@ final class ServicesChaosIT {
             new HashMap<>(Map.of("checkpointBytes", "200000", "functions", "true"));
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private volatile int cutOff = -1;
+    private boolean onlyQueue;
 
     @Test
     void allPromisesHoldForAMoment() throws Exception {
@@ -70,6 +72,13 @@ final class ServicesChaosIT {
         settings.put("storage", "OFF_HEAP");
         assertThat(violations(Duration.ofSeconds(Integer.getInteger("elastickv.chaos.seconds", 600)), SIZE))
                 .isEmpty();
+    }
+
+    @Test
+    @Tag("soak")
+    void theQueueAloneKeepsItsPromises() throws Exception {
+        onlyQueue = true;
+        allPromisesHold();
     }
 
     @ParameterizedTest
@@ -116,6 +125,24 @@ final class ServicesChaosIT {
                 .putAll(LongStream.range(0, 400).boxed().collect(Collectors.toMap(key -> key, key -> value)));
     }
 
+    private List<Workload> startWorkloads(List<ElastickvNode> callers) {
+        if (onlyQueue) {
+            return List.of(open(new QueueWorkload(callers, seed)));
+        }
+        return List.of(
+                open(new QueueWorkload(callers, seed)),
+                open(new MirrorWorkload(callers, seed)),
+                open(new WatchWorkload(callers, seed)),
+                open(new CounterWorkload(callers, seed)),
+                open(new LockWorkload(callers, seed)),
+                open(new ElectionWorkload(callers, seed)),
+                open(new EphemeralWorkload(callers, seed)),
+                open(new TransactionWorkload(callers, seed)),
+                open(new RangeWorkload(callers, seed)),
+                open(new TransactionFunctionWorkload(callers, seed, true)),
+                open(new TransactionFunctionWorkload(callers, seed, false)));
+    }
+
     private List<String> violations(Duration duration, int size) throws Exception {
         System.out.println("seed " + seed);
         NetworkNamespaces network = open(new NetworkNamespaces(size));
@@ -129,17 +156,7 @@ final class ServicesChaosIT {
         if (size == SIZE) {
             addBallast(callers.get(0));
         }
-        List<Workload> workloads = List.of(
-                open(new MirrorWorkload(callers, seed)),
-                open(new WatchWorkload(callers, seed)),
-                open(new CounterWorkload(callers, seed)),
-                open(new LockWorkload(callers, seed)),
-                open(new ElectionWorkload(callers, seed)),
-                open(new EphemeralWorkload(callers, seed)),
-                open(new TransactionWorkload(callers, seed)),
-                open(new RangeWorkload(callers, seed)),
-                open(new TransactionFunctionWorkload(callers, seed, true)),
-                open(new TransactionFunctionWorkload(callers, seed, false)));
+        List<Workload> workloads = startWorkloads(callers);
         ScheduledExecutorService cutter = Executors.newSingleThreadScheduledExecutor();
         opened.push(cutter::shutdownNow);
         SplittableRandom random = new SplittableRandom(seed);

@@ -44,6 +44,7 @@ final class ClientCommands {
                 .addSubcommand(new HeatCommand(session))
                 .addSubcommand(new HotCommand(session))
                 .addSubcommand(new ListCommands.Maps(session))
+                .addSubcommand(new ListCommands.Collections(session))
                 .addSubcommand(new ListCommands.Watches(session))
                 .addSubcommand(new ListCommands.Memory(session))
                 .addSubcommand(new LockCommands.Locks(session))

@@ -1,13 +1,18 @@
 package io.elastickv.cli.internal;
 
+import io.elastickv.api.CollectionInfo;
+import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.MapInfo;
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.WatchInfo;
 import java.util.List;
+import java.util.Locale;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /** The commands that list what the cluster stores. */
 final class ListCommands {
@@ -40,6 +45,55 @@ final class ListCommands {
             }
             session.output().result(Json.of("maps", maps), maps.isEmpty() ? "no map has entries" : table);
             return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "collections",
+            mixinStandardHelpOptions = true,
+            description = "Lists the queues, sets, sorted sets and topics. SIZE counts the elements of a set, the "
+                    + "subscribers of a topic, or the messages of a queue without its dead letters.")
+    static final class Collections implements Callable<Integer> {
+
+        private final ClientSession session;
+
+        @Option(
+                names = "--limit",
+                paramLabel = "N",
+                description =
+                        "Lists at most N collections of each kind, in the order of their names. The default is 1000.")
+        int limit = 1_000;
+
+        Collections(ClientSession session) {
+            this.session = session;
+        }
+
+        @Override
+        public Integer call() {
+            List<CollectionInfo> collections = session.admin().collections(limit, session.timeout());
+            TextTable table = new TextTable("KIND", "NAME", "SIZE", "READY", "DELAYED", "IN FLIGHT", "DEAD");
+            for (CollectionInfo collection : collections) {
+                table.row(
+                        collection.kind().name().toLowerCase(Locale.ROOT).replace('_', ' '),
+                        collection.name(),
+                        Long.toString(collection.size()),
+                        messages(collection, DistributedQueue.Counts::ready),
+                        messages(collection, DistributedQueue.Counts::delayed),
+                        messages(collection, DistributedQueue.Counts::inFlight),
+                        messages(collection, DistributedQueue.Counts::deadLetters));
+            }
+            session.output()
+                    .result(
+                            Json.of("collections", collections),
+                            collections.isEmpty() ? "there are no queues, sets or topics" : table);
+            return ExitCode.OK;
+        }
+
+        private static String messages(CollectionInfo collection, ToLongFunction<DistributedQueue.Counts> state) {
+            return collection
+                    .messages()
+                    .map(counts -> Long.toString(state.applyAsLong(counts)))
+                    .orElse("-");
         }
     }
 

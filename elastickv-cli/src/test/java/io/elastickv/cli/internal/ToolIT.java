@@ -190,6 +190,16 @@ class ToolIT {
     }
 
     @Test
+    void queuesAreListedWithTheirMessages() throws Exception {
+        var queue = node.queue("jobs\u001b", Codecs.utf8());
+        queue.enqueue("now");
+        queue.enqueue("later", Duration.ofHours(1));
+        assertThat(run(ExitCode.OK, "collections")).containsPattern("queue +jobs\\\\x1b +2 +1 +1 +0 +0");
+        assertThat(run(ExitCode.OK, "collections", "--json")).contains("\"kind\":\"QUEUE\"", "\"delayed\":1");
+        queue.clear();
+    }
+
+    @Test
     void namesWithControlCharactersAreEscaped() throws Exception {
         String name = "red\u001b[31m\nline";
         String escaped = "red\\x1b[31m\\x0aline";

@@ -13,6 +13,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -34,10 +35,14 @@ import java.util.function.ToDoubleFunction;
  *
  * <p>The meters for a shard are updated once per second. When the shard no longer has a replica on the node, the
  * shard's meters are removed.
+ *
+ * <p>The meters for queues, sets, sorted sets and topics describe the whole cluster. The node queries their values in
+ * the background, by default {@linkplain #withCollectionInterval every ten seconds}.
  */
 public final class ElastickvMetrics implements MeterBinder {
 
     private final ElastickvNode node;
+    private final Duration collectionInterval;
 
     /**
      * Creates a binder for a node. The registered meters hold only a weak reference to the node.
@@ -45,7 +50,27 @@ public final class ElastickvMetrics implements MeterBinder {
      * @param node the node to monitor
      */
     public ElastickvMetrics(ElastickvNode node) {
+        this(node, Duration.ofSeconds(10));
+    }
+
+    private ElastickvMetrics(ElastickvNode node, Duration collectionInterval) {
         this.node = Objects.requireNonNull(node, "node");
+        this.collectionInterval = collectionInterval;
+    }
+
+    /**
+     * Returns a binder that queries the sizes of queues, sets, sorted sets and topics at another interval. Each query
+     * asks every shard. The sizes are queried at most once per second.
+     *
+     * @param interval the time between two queries, or zero to publish no sizes
+     * @return the binder
+     * @throws IllegalArgumentException if the interval is negative
+     */
+    public ElastickvMetrics withCollectionInterval(Duration interval) {
+        if (interval.isNegative()) {
+            throw new IllegalArgumentException("interval = " + interval + ": must not be negative");
+        }
+        return new ElastickvMetrics(node, interval);
     }
 
     /**
@@ -123,7 +148,13 @@ public final class ElastickvMetrics implements MeterBinder {
                 "Placement operations in progress, such as splits, merges and replica moves",
                 ClusterView::operations,
                 OperationInfo::isRunning);
-        statistics().ifPresent(statistics -> StatisticsMeters.bind(statistics, registry, Tags.of("node", self)));
+        statistics().ifPresent(statistics -> {
+            Tags tags = Tags.of("node", self);
+            StatisticsMeters.bind(statistics, registry, tags);
+            if (!collectionInterval.isZero()) {
+                statistics.subscribe(new CollectionMeters(node, collectionInterval, registry, tags));
+            }
+        });
     }
 
     /**

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterLoads;
 import io.elastickv.api.ClusterStatus;
+import io.elastickv.api.CollectionInfo;
 import io.elastickv.api.HotKeyInfo;
 import io.elastickv.api.LockHolder;
 import io.elastickv.api.LockInfo;
@@ -112,6 +113,20 @@ final class StatusJson {
             json.name("entries").number(map.entries());
             json.name("bytes").number(map.bytes());
             json.name("estimated").bool(map.estimated());
+        });
+    }
+
+    static void collections(Json json, List<CollectionInfo> collections, String filter) {
+        rows(json, collections, CollectionInfo::name, filter, collection -> {
+            json.name("kind")
+                    .text(collection.kind().name().toLowerCase(Locale.ROOT).replace('_', ' '));
+            json.name("size").number(collection.size());
+            collection.messages().ifPresent(counts -> {
+                json.name("ready").number(counts.ready());
+                json.name("delayed").number(counts.delayed());
+                json.name("inFlight").number(counts.inFlight());
+                json.name("dead").number(counts.deadLetters());
+            });
         });
     }
 

@@ -2,6 +2,7 @@ package io.elastickv.status;
 
 import io.elastickv.api.ClusterLoads;
 import io.elastickv.api.ClusterStatus;
+import io.elastickv.api.CollectionInfo;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.LockInfo;
 import io.elastickv.api.MapInfo;
@@ -37,9 +38,9 @@ import java.util.stream.Stream;
  * <p>The page queries the cluster only when {@link #json} is called, and all viewers share the results. An instance
  * needs no closing, because its threads end a few seconds after the last call. This class is thread-safe.
  *
- * <p>The status page shows no stored values, but it does show the names of maps and locks, and the keys that receive
- * much traffic. Text that looks like a session ID is masked. Other personal data in names and keys stays visible, so
- * restrict access to the page.
+ * <p>The status page shows no stored values, but it does show the names of maps, collections and locks, and the keys
+ * that receive much traffic. Text that looks like a session ID is masked. Other personal data in names and keys stays
+ * visible, so restrict access to the page.
  */
 public final class StatusPage {
 
@@ -60,6 +61,7 @@ public final class StatusPage {
 
     private static final Duration LOCK_INTERVAL = Duration.ofSeconds(3);
     private static final Duration SIZE_INTERVAL = Duration.ofSeconds(10);
+    private static final int MAX_COLLECTIONS_PER_KIND = 1_000;
     private static final Duration MAX_WAIT = Duration.ofMillis(500);
 
     private final ElastickvNode node;
@@ -70,6 +72,7 @@ public final class StatusPage {
     private final Section<ClusterLoads> loads;
     private final Section<List<MemoryInfo>> memory;
     private final Section<List<MapInfo>> maps;
+    private final Section<List<CollectionInfo>> collections;
     private final Section<List<LockInfo>> locks;
 
     /**
@@ -90,6 +93,7 @@ public final class StatusPage {
         this.loads = new Section<>(LOAD_INTERVAL, clock, () -> node.cluster().loads(QUERY_TIMEOUT));
         this.memory = new Section<>(LOCK_INTERVAL, clock, () -> node.admin().memory(QUERY_TIMEOUT));
         this.maps = new Section<>(SIZE_INTERVAL, clock, () -> explainIfNotJoined(this::largestMapsFirst));
+        this.collections = new Section<>(SIZE_INTERVAL, clock, () -> explainIfNotJoined(this::largestCollectionsFirst));
         this.locks = new Section<>(LOCK_INTERVAL, clock, () -> explainIfNotJoined(this::mostContendedLocksFirst));
     }
 
@@ -138,6 +142,12 @@ public final class StatusPage {
                 .toList();
     }
 
+    private List<CollectionInfo> largestCollectionsFirst() {
+        return node.admin().collections(MAX_COLLECTIONS_PER_KIND, QUERY_TIMEOUT).stream()
+                .sorted(Comparator.comparingLong(CollectionInfo::size).reversed())
+                .toList();
+    }
+
     private List<LockInfo> mostContendedLocksFirst() {
         return node.admin().locks(QUERY_TIMEOUT).stream()
                 .sorted(Comparator.comparingInt(LockInfo::waiters).reversed())
@@ -163,8 +173,8 @@ public final class StatusPage {
      *
      * @param afterMillis the request parameter {@code after}. Only traffic samples after this time are returned,
      *     because the browser already has the earlier samples. Pass 0 to get all samples.
-     * @param filter the request parameter {@code filter}. Only maps and locks whose names contain this text are listed.
-     *     An empty string matches all names.
+     * @param filter the request parameter {@code filter}. Only maps, collections and locks whose names contain this
+     *     text are listed. An empty string matches all names.
      * @return a JSON object, which consists of ASCII characters
      */
     public String json(long afterMillis, String filter) {
@@ -177,13 +187,14 @@ public final class StatusPage {
         loads.write(json.name("loads"), StatusJson::loads);
         memory.write(json.name("memory"), StatusJson::memory);
         maps.write(json.name("maps"), (out, all) -> StatusJson.maps(out, all, filter));
+        collections.write(json.name("collections"), (out, all) -> StatusJson.collections(out, all, filter));
         locks.write(json.name("locks"), (out, all) -> StatusJson.locks(out, all, filter));
         json.name("now").number(clock.getAsLong());
         return json.end().toString();
     }
 
     private void refresh() {
-        CompletableFuture<?>[] queries = Stream.of(traffic, loads, memory, maps, locks)
+        CompletableFuture<?>[] queries = Stream.of(traffic, loads, memory, maps, collections, locks)
                 .map(section -> section.refresh(executor))
                 .toArray(CompletableFuture<?>[]::new);
         try {

@@ -140,13 +140,28 @@ function showShards({ shards }, loads) {
   ], shards, 'No shards are known.');
 }
 
-/** Shows the maps or the locks. The server sends only the first rows that match the filter. */
+/** Shows the maps, collections or locks. The server sends only the first rows that match the filter. */
 function showList(name, order, columns) {
   const { rows, total, matching, error } = latest[name];
   byId(name + '-count').textContent = !total ? '' : `${count(total)} in total`
     + (matching < total ? `, ${count(matching)} matching the filter` : '') + `, ${order}.`
     + (rows.length < matching ? ` The first ${rows.length} are shown; use the filter to find others.` : '');
   fillTable(byId(name), columns, rows ?? [], rows ? 'None.' : error ? 'Unknown.' : 'Loading...');
+}
+
+function showCollections() {
+  const units = { queue: 'messages', topic: 'subscribers' };
+  const messages = state => row => state in row ? count(row[state]) : '';
+  showList('collections', 'largest first', [
+    ['Name', row => code(row.name), 'text'],
+    ['Kind', row => row.kind, 'text'],
+    ['Size', row => count(row.size), 'number'],
+    ['Unit', row => units[row.kind] ?? 'elements', 'text'],
+    ['Ready', messages('ready'), 'number'],
+    ['Delayed', messages('delayed'), 'number'],
+    ['In flight', messages('inFlight'), 'number'],
+    ['Dead letters', messages('dead'), 'number'],
+  ]);
 }
 
 function showMapsAndLocks() {
@@ -177,6 +192,7 @@ function show() {
   showSummary(cluster, loads, latest.memory);
   showTraffic(cluster.operations);
   showMapsAndLocks();
+  showCollections();
   showNodes(cluster, loads, latest.memory);
   showShards(cluster, latest.loads);
   fillOperations(byId('operations'), cluster.operations, dateAndTime, 'No decisions have been made.');
@@ -184,6 +200,7 @@ function show() {
   showSectionNotice('loads', 'the load');
   showSectionNotice('memory', 'the memory use');
   showSectionNotice('maps', 'the maps');
+  showSectionNotice('collections', 'the queues, sets and topics');
   showSectionNotice('locks', 'the locks');
 }
 

@@ -34,7 +34,7 @@ final class FakeNode {
         answer("automation", () -> Automation.ALL);
         answer("slotLoads", () -> new double[KeySlot.COUNT]);
         answer("loads", () -> new ClusterLoads(Instant.EPOCH, List.of(), List.of()));
-        for (String method : List.of("nodes", "shards", "operations", "maps", "locks", "memory")) {
+        for (String method : List.of("nodes", "shards", "operations", "maps", "collections", "locks", "memory")) {
             answer(method, List::of);
         }
     }

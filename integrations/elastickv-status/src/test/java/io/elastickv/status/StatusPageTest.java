@@ -6,6 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterLoads;
+import io.elastickv.api.CollectionInfo;
+import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.Fence;
 import io.elastickv.api.HotKeyInfo;
 import io.elastickv.api.LockHolder;
@@ -123,6 +125,22 @@ final class StatusPageTest {
 
         assertThat(page.json(0, "")).matches("[ -~&&[^<>]]*");
         assertThat(data("").at("/maps/rows/0/name").asText()).isEqualTo(name);
+    }
+
+    @Test
+    void collectionsAreListedBySizeWithMaskedNames() throws IOException {
+        var counts = new DistributedQueue.Counts(1, 2, 3, 4);
+        fake.answer(
+                "collections",
+                () -> List.of(
+                        new CollectionInfo(CollectionInfo.Kind.QUEUE, "<b>jobs", 6, Optional.of(counts)),
+                        new CollectionInfo(CollectionInfo.Kind.SORTED_SET, "of:" + SESSION_ID, 9, Optional.empty())));
+
+        assertThat(page.json(0, "")).doesNotContain("<");
+        assertThat(data("").at("/collections/rows").findValuesAsText("name"))
+                .containsExactly("of:3f2a9c1e***", "<b>jobs");
+        assertThat(data("").at("/collections/rows/0/kind").asText()).isEqualTo("sorted set");
+        assertThat(data("JOBS").at("/collections/rows/0/dead").asInt()).isEqualTo(4);
     }
 
     @Test

@@ -18,6 +18,7 @@ import io.elastickv.embedded.internal.client.hidden.StoreInternals;
 import io.elastickv.embedded.internal.client.map.MapServices;
 import io.elastickv.embedded.internal.client.map.SizeBounds;
 import io.elastickv.embedded.internal.client.map.StorePartitionedMap;
+import io.elastickv.embedded.internal.client.queue.NodeQueues;
 import io.elastickv.embedded.internal.client.txn.Coordinators;
 import io.elastickv.embedded.internal.client.txn.Resolver;
 import io.elastickv.embedded.internal.client.txn.Transactions;
@@ -42,6 +43,7 @@ final class ClientLayer {
     final Functions functions;
     final NodeInternals internals;
     final NodeCoordination coordination;
+    final NodeQueues queues;
 
     /** Whether the process has begun to close its services. */
     boolean closing;
@@ -81,6 +83,7 @@ final class ClientLayer {
                 new NodeFunctions(self, store, routing.router, new FunctionPeers(), transactions.executor(), bodies);
         routing.register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());
         functions = nodeFunctions;
+        queues = new NodeQueues(store, nodeFunctions, callbacks, callbacks);
         internals = new StoreInternals(store, nodeFunctions);
     }
 

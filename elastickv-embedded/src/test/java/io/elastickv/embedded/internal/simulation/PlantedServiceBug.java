@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.simulation;
 
+import io.elastickv.api.Bytes;
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
@@ -65,6 +67,15 @@ enum PlantedServiceBug {
                             batch.steps().stream()
                                     .map(PlantedServiceBug::withoutFunctionResult)
                                     .toList()))),
+
+    /** An enqueue advances the queue's head, but does not store the message. */
+    MESSAGES_ARE_NOT_STORED("queue", withoutQueueSteps(Command.Put.class, "m")),
+
+    /** An acknowledgement reports success, but deletes neither the message nor its timer. */
+    ACKNOWLEDGEMENTS_DELETE_NOTHING("queue", withoutQueueSteps(Command.Delete.class, "mrl")),
+
+    /** A receive does not store the message's timer, so the message can neither be acknowledged nor delivered again. */
+    VISIBILITY_TIMEOUTS_ARE_NOT_STORED("liveness", withoutQueueSteps(Command.Put.class, "rl")),
 
     /** A write takes effect although its fence is no longer held. */
     FENCES_ARE_NOT_CHECKED(
@@ -142,6 +153,24 @@ enum PlantedServiceBug {
      * Disables each precondition in {@code batch} that matches {@code ignored}, by replacing it with a precondition
      * that always holds. The precondition is not simply removed, because its key must still be locked.
      */
+    /** Drops the steps of one type on the queue entries whose kind is one of the given letters. */
+    private static InBatches withoutQueueSteps(Class<? extends Command.Step> type, String kinds) {
+        Predicate<Command.Step> dropped = step -> {
+            if (!type.isInstance(step) || HiddenKeys.spaceOf(step.key()) != HiddenKeys.QUEUE) {
+                return false;
+            }
+            byte[] name = HiddenKeys.nameOf(Bytes.copyOf(step.key()));
+            return kinds.indexOf(name[1 + name[0]]) >= 0;
+        };
+        return new InBatches(
+                Kind.QUEUES,
+                batch -> new Command.AtomicBatch(
+                        batch.requirements(),
+                        batch.steps().stream()
+                                .map(step -> dropped.test(step) ? new Command.Get(step.key()) : step)
+                                .toList()));
+    }
+
     private static Command.AtomicBatch without(Command.AtomicBatch batch, Predicate<Command.Requirement> ignored) {
         return new Command.AtomicBatch(
                 batch.requirements().stream()

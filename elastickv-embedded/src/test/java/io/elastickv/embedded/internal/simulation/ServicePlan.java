@@ -21,7 +21,8 @@ final class ServicePlan {
         LOCKS,
         ELECTIONS,
         EPHEMERAL_ENTRIES,
-        WATCHES
+        WATCHES,
+        QUEUES
     }
 
     final Set<Kind> workloads = EnumSet.noneOf(Kind.class);
@@ -62,7 +63,8 @@ final class ServicePlan {
         timeout = Duration.ofSeconds(random.nextBoolean() ? 3 : 10);
         lease = Duration.ofSeconds(1 + random.nextInt(3));
         burstCalls = 3 + random.nextInt(8);
-        blockingBodies = random.nextInt(4) == 0;
+        // The queue function reads ranges, which blocks if the local replica cannot answer.
+        blockingBodies = random.nextInt(4) == 0 || workloads.contains(Kind.QUEUES);
         slowBodies = random.nextInt(3) == 0;
         upgradeNanos =
                 random.nextInt(4) == 0 && mutation == Mutation.NONE ? 1 + random.nextLong(scenario.faultyNanos) : 0;

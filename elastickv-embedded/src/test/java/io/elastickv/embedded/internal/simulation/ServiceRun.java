@@ -62,6 +62,7 @@ final class ServiceRun {
                         case ELECTIONS -> new ElectionWorkload(this, random.split());
                         case EPHEMERAL_ENTRIES -> new EphemeralWorkload(this, random.split());
                         case WATCHES -> new WatchWorkload(this, random.split());
+                        case QUEUES -> new QueueWorkload(this, random.split());
                     });
         }
     }

@@ -32,6 +32,10 @@ enum ServiceSituation {
     ELECTION_LEADER_REPLACED,
     /** The cluster deleted an ephemeral entry whose node had died. */
     EPHEMERAL_ENTRY_OF_DEAD_NODE_REMOVED,
+    /** A queue delivered a message again after a rejection or a visibility timeout. */
+    MESSAGE_DELIVERED_AGAIN,
+    /** A consumer acknowledged a message after the queue had delivered the message again. */
+    STALE_ACKNOWLEDGEMENT,
     /** A subscriber fell behind the history of its watch and received RESET. */
     WATCH_RESET,
     /** A subscriber resumed from a cursor. */

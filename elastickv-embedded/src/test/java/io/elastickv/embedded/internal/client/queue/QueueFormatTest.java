@@ -1,0 +1,110 @@
+package io.elastickv.embedded.internal.client.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.internal.HiddenKeys;
+import io.elastickv.embedded.internal.client.queue.QueueKeys.Index;
+import io.elastickv.embedded.internal.client.queue.QueueRequest.Action;
+import io.elastickv.embedded.internal.client.txn.CallResult;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Random;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** Pins the stored entries of queues and the messages of the queue function. */
+class QueueFormatTest {
+    private static final HexFormat HEX = HexFormat.of();
+    private static final Receipt RECEIPT = new Receipt(2, 3, 4, true, 5);
+    private static final String RECEIPT_HEX = "0000000000000002" + "0000000000000003" + "040105";
+    private static final QueueRequest REQUEST = new QueueRequest(
+            List.of(new QueueRequest.Enqueue(Bytes.utf8("a"), 7)),
+            List.of(new QueueRequest.Settlement(Action.REQUEUE, RECEIPT, 8)),
+            List.of(new QueueRequest.Demand(9, 10, 11)));
+    private static final QueueAnswer ANSWER =
+            new QueueAnswer(List.of(6L), List.of(true), List.of(List.of(RECEIPT)), new QueueAnswer.Empty(7, 8));
+    private static final MessageTimer TIMER = new MessageTimer(Index.RECEIVED, 1, 2, 3, 4, 5, true);
+
+    private static String hex(Bytes bytes) {
+        return HEX.formatHex(bytes.toByteArray());
+    }
+
+    @Test
+    void keysHaveTheDocumentedLayout() {
+        QueueKeys keys = new QueueKeys("q");
+        List<Bytes> all = List.of(
+                keys.head,
+                keys.message(2),
+                keys.extension(2),
+                keys.timer(Index.SCHEDULED, 1, 2),
+                keys.timer(Index.RECEIVED, 1, 2),
+                keys.timer(Index.LAST_DELIVERY, 1, 2));
+        String id = "0000000000000002";
+        String timeAndId = "0000000000000001" + id;
+        assertThat(all.stream().map(key -> HEX.formatHex(HiddenKeys.nameOf(key))))
+                .containsExactly(
+                        "017168", "01716d" + id, "017165" + id, "017173" + timeAndId, "017172" + timeAndId,
+                        "01716c" + timeAndId);
+        assertThat(all).allMatch(key -> HiddenKeys.spaceOf(key) == 0x19 && KeySlot.of(key) == KeySlot.of(Bytes.utf8("q")));
+        assertThat(QueueKeys.ofHead(keys.head).name).isEqualTo("q");
+    }
+
+    @Test
+    void valuesHaveTheDocumentedLayout() {
+        String head = "01" + "0000000000000004".repeat(2) + "0000000000000005" + "0000000000000000" + "00";
+        assertThat(hex(QueueHead.create(16).encode())).isEqualTo(head);
+        assertThat(hex(QueueHead.decode(Bytes.copyOf(HEX.parseHex(head))).encode())).isEqualTo(head);
+        assertThat(hex(TIMER.encode())).isEqualTo("01" + "0000000000000003" + "040501");
+        assertThat(MessageTimer.decode(Index.RECEIVED, 1, 2, TIMER.encode())).isEqualTo(TIMER);
+    }
+
+    @Test
+    void callsHaveTheDocumentedLayout() {
+        byte[] request = ByteWriter.encode(REQUEST);
+        byte[] answer = ByteWriter.encode(ANSWER);
+        assertThat(HEX.formatHex(request)).isEqualTo("01" + "01016107" + "0104" + RECEIPT_HEX + "08" + "01090a0b");
+        assertThat(HEX.formatHex(answer))
+                .isEqualTo("01" + "010000000000000006" + "0101" + "0101" + RECEIPT_HEX + "01000000000000000708");
+        assertThat(ByteReader.decode("request", request, QueueRequest::read)).isEqualTo(REQUEST);
+        assertThat(ByteReader.decode("answer", answer, QueueAnswer::read)).isEqualTo(ANSWER);
+    }
+
+    @Test
+    void theLargestAnswerCanBeStoredForARepeatedCall() {
+        Receipt longest = new Receipt(-1, -1, Long.MAX_VALUE, true, Integer.MAX_VALUE);
+        QueueAnswer largest = new QueueAnswer(
+                Collections.nCopies(QueueCalls.MAX_OPERATIONS, -1L),
+                Collections.nCopies(QueueCalls.MAX_OPERATIONS, true),
+                Collections.nCopies(StoredQueue.MAX_DELIVERIES_PER_CALL, List.of(longest)),
+                new QueueAnswer.Empty(-1, Long.MAX_VALUE));
+        assertThat(ByteWriter.sizeOf(largest)).isLessThanOrEqualTo(CallResult.MAX_STORED_BYTES);
+    }
+
+    @Test
+    void damagedBytesAreReportedAsMalformed() {
+        fuzz(ByteWriter.encode(REQUEST), bytes -> ByteReader.decode("request", bytes, QueueRequest::read));
+        fuzz(ByteWriter.encode(ANSWER), bytes -> ByteReader.decode("answer", bytes, QueueAnswer::read));
+        fuzz(TIMER.encode().toByteArray(), bytes -> MessageTimer.decode(Index.RECEIVED, 1, 2, Bytes.copyOf(bytes)));
+        fuzz(QueueHead.create(16).encode().toByteArray(), bytes -> QueueHead.decode(Bytes.copyOf(bytes)));
+    }
+
+    private static void fuzz(byte[] valid, Consumer<byte[]> decoder) {
+        Random random = new Random(1);
+        for (int i = 0; i < 1_000; i++) {
+            byte[] damaged = Arrays.copyOf(valid, i % 2 == 0 ? valid.length : 1 + random.nextInt(valid.length));
+            damaged[random.nextInt(damaged.length)] = (byte) random.nextInt();
+            Throwable failure = catchThrowable(() -> decoder.accept(damaged));
+            assertThat(failure == null || failure instanceof MalformedMessageException)
+                    .as("%s gave %s", HEX.formatHex(damaged), failure)
+                    .isTrue();
+        }
+    }
+}
