@@ -266,6 +266,9 @@ public interface ClusterAdmin {
      * the queue is cleared, a set while the set has elements, and a topic while the topic has subscribers. The list is
      * not a consistent snapshot. The cost depends on the number of collections, but not on their sizes.
      *
+     * <p>The subscribers of a topic are counted on the nodes that answer in time. Each node reports its first 2,000
+     * topics, and omits names of more than 1,024 characters.
+     *
      * @param limitPerKind the maximum number of collections of each kind; the first names in order are listed
      * @param timeout the maximum time to wait
      * @return the collections, ordered by kind and then by name

@@ -338,6 +338,16 @@ class QueueIT extends ServicesFixture {
     }
 
     @Test
+    void aTopicIsListedWithTheSubscribersOfAllNodes() {
+        try (var first = node.topic("news", Codecs.utf8()).subscribe(message -> {});
+                var second = client.topic("news", Codecs.utf8()).subscribe(message -> {})) {
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(cluster.node(1).admin().collections(100, PATIENCE))
+                            .contains(new CollectionInfo(CollectionInfo.Kind.TOPIC, "news", 2, Optional.empty())));
+        }
+    }
+
+    @Test
     void closingANodeEndsItsWaits() {
         ElastickvNode leaving = cluster.startClient("leaving");
         DistributedQueue<String> queue = queue(leaving, "closing");

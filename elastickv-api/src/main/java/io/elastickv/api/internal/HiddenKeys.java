@@ -39,9 +39,6 @@ public final class HiddenKeys {
     /** The space of work queues (ADR 0062). Ranges of keys can be read and deleted in this space. */
     public static final byte QUEUE = 0x19;
 
-    /** The last byte of the name of a {@link #QUEUE} entry that tracks deliveries and holds no message. */
-    public static final byte QUEUE_BOOKKEEPING = 0;
-
     /** The space of the markers that show which imports of backups are in progress. */
     public static final byte IMPORT = 0x14;
 
@@ -121,14 +118,6 @@ public final class HiddenKeys {
     /** Returns the space of a key, which is {@link #VISIBLE} if the key is not hidden. */
     public static byte spaceOf(byte[] key) {
         return isHidden(key) ? key[PREFIX.length] : VISIBLE;
-    }
-
-    /**
-     * Returns whether a key tracks the deliveries of a work queue. A node whose memory is full accepts writes of these
-     * small entries, because consumers could otherwise not empty the queue.
-     */
-    public static boolean isQueueBookkeeping(byte[] key) {
-        return spaceOf(key) == QUEUE && key[key.length - Integer.BYTES - 1] == QUEUE_BOOKKEEPING;
     }
 
     /** Returns a copy of the name of a hidden key. */

@@ -59,6 +59,7 @@ final class ArchitectureTest {
             "client.coordination",
             "client.map",
             "client.set",
+            "client.hidden",
             "client.function",
             "client.txn",
             "client.watch",

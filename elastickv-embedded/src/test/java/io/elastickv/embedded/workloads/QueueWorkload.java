@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * the queue forever, and no acknowledged message may be delivered again.
  */
 public final class QueueWorkload extends Workload {
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Bytes LAST_JOB = Bytes.utf8("last job");
 
     /** Producers pause at this backlog, so that the final check can empty the queue quickly. */

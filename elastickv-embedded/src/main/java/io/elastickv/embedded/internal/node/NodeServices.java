@@ -117,8 +117,13 @@ public final class NodeServices {
         this.sets = new Sets(store, nodeFunctions);
         this.internals = new StoreInternals(store, nodeFunctions);
         this.queues = new NodeQueues(store, nodeFunctions, callbacks.functions(), callbacks.executor());
-        this.inventory =
-                new Inventory(store, context.rpc(), context.threads().readers(), this::memory, polls::subscribers);
+        this.inventory = new Inventory(
+                store,
+                context.rpc(),
+                context.threads().readers(),
+                this::memory,
+                polls::subscribers,
+                messages::subscribersByTopic);
         this.statistics = new LocalStatistics(context, this::memory, executor, coordination.waits(), polls);
     }
 

@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.OverloadedException;
-import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CoordinationCommand;
 import io.elastickv.embedded.internal.command.Precondition;
@@ -103,9 +102,7 @@ public final class FullNodes {
         for (Command.Step step : batch.steps()) {
             // Ignore the internal entry that stores the result of a function call. The entry is small and expires, and
             // must not prevent a function from deleting keys on a full node.
-            if (stores(step)
-                    && !ReservedKeys.isServiceState(step.key())
-                    && !HiddenKeys.isQueueBookkeeping(step.key())) {
+            if (stores(step) && !ReservedKeys.isServiceState(step.key())) {
                 written.add(ByteBuffer.wrap(step.key()));
             } else if (step instanceof Command.Delete delete && delete.condition() instanceof Precondition.Always) {
                 written.remove(ByteBuffer.wrap(step.key()));

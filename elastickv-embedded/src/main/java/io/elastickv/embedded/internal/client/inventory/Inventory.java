@@ -32,12 +32,18 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Implements the lists of maps, watches and memory in {@link io.elastickv.api.ClusterAdmin}. Thread-safe. */
+/**
+ * Implements the lists of maps, collections, watches and memory in {@link io.elastickv.api.ClusterAdmin}. Thread-safe.
+ */
 public final class Inventory {
     private static final Comparator<KeySelector> WATCH_ORDER = Comparator.comparing(
                     KeySelector::bytes, Arrays::compareUnsigned)
             .thenComparing(KeySelector::exact)
             .thenComparing(KeySelector::previousValues);
+
+    // These two limits bound the size of a node's report.
+    private static final int MAX_REPORTED_TOPICS = 2_000;
+    private static final int MAX_REPORTED_NAME_LENGTH = 1_024;
 
     private final Store store;
     private final NodeReports nodeReports;
@@ -49,19 +55,31 @@ public final class Inventory {
      * @param background answers the requests, because measuring the memory reads files
      * @param memory measures this node's memory, if the node stores data
      * @param subscribers counts this node's subscribers by the ID of their watch
+     * @param topics counts this node's subscribers by the name of their topic
      */
     public Inventory(
             Store store,
             Rpc rpc,
             Executor background,
             Supplier<Optional<MemoryInfo>> memory,
-            Supplier<Map<UUID, Integer>> subscribers) {
+            Supplier<Map<UUID, Integer>> subscribers,
+            Supplier<Map<String, Integer>> topics) {
         this.store = store;
         this.nodeReports = new NodeReports(
                 store,
                 rpc,
                 background,
-                () -> new NodeReport(memory.get().orElse(null), subscribers.get(), reachableNodes.get()));
+                () -> new NodeReport(
+                        memory.get().orElse(null), subscribers.get(), firstTopics(topics.get()), reachableNodes.get()));
+    }
+
+    private static Map<String, Integer> firstTopics(Map<String, Integer> all) {
+        TreeMap<String, Integer> first = new TreeMap<>(all);
+        first.keySet().removeIf(name -> name.length() > MAX_REPORTED_NAME_LENGTH);
+        while (first.size() > MAX_REPORTED_TOPICS) {
+            first.pollLastEntry();
+        }
+        return first;
     }
 
     /** Sets the source of the names of the nodes that this node reaches, including its own name. */
@@ -86,8 +104,18 @@ public final class Inventory {
         Store limited = store.withTimeout(timeout);
         long deadlineNanos = limited.deadlineNanos();
         limited.await(false, ThirdVersion::await);
-        List<CollectionInfo> found = CollectionListing.read(limited, limitPerKind, deadlineNanos);
-        return List.copyOf(found);
+        CompletableFuture<SortedMap<String, NodeReport>> asked =
+                nodeReports.collect(reachableNodes.get(), true, deadlineNanos);
+        List<CollectionInfo> stored = CollectionListing.read(limited, limitPerKind, deadlineNanos);
+        Map<String, Long> topics = new TreeMap<>();
+        for (NodeReport report : limited.await(false, here -> asked).values()) {
+            report.topics().forEach((topic, count) -> topics.merge(topic, (long) count, Long::sum));
+        }
+        Stream<CollectionInfo> subscribed = topics.entrySet().stream()
+                .limit(limitPerKind)
+                .map(topic -> new CollectionInfo(
+                        CollectionInfo.Kind.TOPIC, topic.getKey(), topic.getValue(), Optional.empty()));
+        return Stream.concat(stored.stream(), subscribed).toList();
     }
 
     /** Returns the watches, with their subscribers on all nodes that answer. */

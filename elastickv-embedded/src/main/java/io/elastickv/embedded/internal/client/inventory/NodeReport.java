@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -16,9 +17,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param memory the node's memory, or null if the node stores no data
  * @param subscribers the number of the node's subscribers by the ID of their watch
+ * @param topics the number of the node's subscribers by the name of their topic
  * @param peers the names of the nodes that the node reaches
  */
-record NodeReport(@Nullable MemoryInfo memory, Map<UUID, Integer> subscribers, List<String> peers) {
+record NodeReport(
+        @Nullable MemoryInfo memory, Map<UUID, Integer> subscribers, Map<String, Integer> topics, List<String> peers) {
     private static final int VERSION = 1;
 
     byte[] encode() {
@@ -33,6 +36,8 @@ record NodeReport(@Nullable MemoryInfo memory, Map<UUID, Integer> subscribers, L
                     .putLong(watch.getLeastSignificantBits())
                     .putVarint(count));
             out.putVarint(peers.size()).putEach(peers, out::putUtf8);
+            out.putVarint(topics.size());
+            topics.forEach((topic, count) -> out.putText(topic).putVarint(count));
         });
     }
 
@@ -52,7 +57,12 @@ record NodeReport(@Nullable MemoryInfo memory, Map<UUID, Integer> subscribers, L
             for (int left = in.getCount(2 * Long.BYTES + 1); left > 0; left--) {
                 subscribers.put(new UUID(in.getLong(), in.getLong()), in.getVarint(Integer.MAX_VALUE));
             }
-            return new NodeReport(memory, subscribers, in.getList(in.getCount(Short.BYTES), in::getUtf8));
+            List<String> peers = in.getList(in.getCount(Short.BYTES), in::getUtf8);
+            Map<String, Integer> topics = new TreeMap<>();
+            for (int left = in.getCount(2); left > 0; left--) {
+                topics.put(in.getText(), in.getVarint(Integer.MAX_VALUE));
+            }
+            return new NodeReport(memory, subscribers, topics, peers);
         });
     }
 

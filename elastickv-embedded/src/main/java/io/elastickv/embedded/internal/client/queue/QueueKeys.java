@@ -83,6 +83,7 @@ final class QueueKeys {
         return ByteBuffer.allocate(prefix.length + 1 + furtherBytes).put(prefix).put(kind);
     }
 
+    @SuppressWarnings("ByteBufferBackingArray") // start() has allocated the buffer.
     private Bytes key(ByteBuffer keyName) {
         return HiddenKeys.of(HiddenKeys.QUEUE, slot, keyName.array());
     }

@@ -71,6 +71,7 @@ final class QueueListener<T> implements DistributedQueue.Listener {
         CompletableFuture<?> unused = receive.start();
     }
 
+    @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
     private synchronized void forget(CompletableFuture<?> receive) {
         receives.remove(receive);
     }

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 
 class NodeReportTest {
     private static final NodeReport FULL = new NodeReport(
-            new MemoryInfo("n", true, 5, 300, OptionalLong.of(7), false), Map.of(new UUID(1, 2), 3), List.of("a", "b"));
+            new MemoryInfo("n", true, 5, 300, OptionalLong.of(7), false),
+            Map.of(new UUID(1, 2), 3),
+            Map.of("t", 4),
+            List.of("a", "b"));
 
     private static NodeReport decode(byte[] encoded) {
         return NodeReport.decode("n", ByteBuffer.wrap(encoded));
@@ -29,12 +32,15 @@ class NodeReportTest {
 
     @Test
     void theEncodingIsFixed() {
-        assertEncoding(new NodeReport(null, Map.of(), List.of()), "01000000");
+        assertEncoding(new NodeReport(null, Map.of(), Map.of(), List.of()), "0100000000");
         assertEncoding(
-                new NodeReport(new MemoryInfo("n", false, 1, 2, OptionalLong.empty(), true), Map.of(), List.of()),
-                "0101" + "0001020101" + "0000");
+                new NodeReport(
+                        new MemoryInfo("n", false, 1, 2, OptionalLong.empty(), true), Map.of(), Map.of(), List.of()),
+                "0101" + "0001020101" + "000000");
         assertEncoding(
-                FULL, "0101" + "0105ac020e00" + "01" + "0000000000000001000000000000000203" + "02" + "000161000162");
+                FULL,
+                "0101" + "0105ac020e00" + "01" + "0000000000000001000000000000000203" + "02" + "000161000162"
+                        + "0100017404");
     }
 
     @Test

@@ -51,9 +51,14 @@ class QueueFormatTest {
         String timeAndId = "0000000000000001" + id;
         assertThat(all.stream().map(key -> HEX.formatHex(HiddenKeys.nameOf(key))))
                 .containsExactly(
-                        "017168", "01716d" + id, "017165" + id, "017173" + timeAndId, "017172" + timeAndId,
+                        "017168",
+                        "01716d" + id,
+                        "017165" + id,
+                        "017173" + timeAndId,
+                        "017172" + timeAndId,
                         "01716c" + timeAndId);
-        assertThat(all).allMatch(key -> HiddenKeys.spaceOf(key) == 0x19 && KeySlot.of(key) == KeySlot.of(Bytes.utf8("q")));
+        assertThat(all)
+                .allMatch(key -> HiddenKeys.spaceOf(key) == 0x19 && KeySlot.of(key) == KeySlot.of(Bytes.utf8("q")));
         assertThat(QueueKeys.ofHead(keys.head).name).isEqualTo("q");
     }
 
@@ -61,7 +66,8 @@ class QueueFormatTest {
     void valuesHaveTheDocumentedLayout() {
         String head = "01" + "0000000000000004".repeat(2) + "0000000000000005" + "0000000000000000" + "00";
         assertThat(hex(QueueHead.create(16).encode())).isEqualTo(head);
-        assertThat(hex(QueueHead.decode(Bytes.copyOf(HEX.parseHex(head))).encode())).isEqualTo(head);
+        assertThat(hex(QueueHead.decode(Bytes.copyOf(HEX.parseHex(head))).encode()))
+                .isEqualTo(head);
         assertThat(hex(TIMER.encode())).isEqualTo("01" + "0000000000000003" + "040501");
         assertThat(MessageTimer.decode(Index.RECEIVED, 1, 2, TIMER.encode())).isEqualTo(TIMER);
     }
