@@ -12,6 +12,7 @@ import io.elastickv.api.ImportMode;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.ScanCursor;
@@ -35,6 +36,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -365,6 +367,28 @@ class HiddenEntriesIT {
         assertList(other, 0, 400);
         assertList(queue, 0, 300);
         assertThat(size(HiddenKeys.MESSAGE)).isZero();
+    }
+
+    @Test
+    void aFailedImportLeavesNothingBehind(@TempDir Path directory) {
+        // An import reports its progress after the first 4 MiB of ordinary entries, before any collection is complete.
+        Bytes first = HiddenKeys.of(THIRD, 0, new byte[] {1});
+        append(first, 0, 300);
+        store().put(HiddenKeys.of(THIRD, KeySlot.COUNT - 1, new byte[] {1}), Bytes.copyOf(new byte[5 << 20]));
+        Backups backups = cluster.node(0).backups();
+        Path file = directory.resolve("backup");
+        backups.exportTo(file, PATIENCE);
+        store().clear();
+
+        AtomicInteger reports = new AtomicInteger();
+        assertThatThrownBy(() -> backups.importFrom(file, ImportMode.INTO_EMPTY, PATIENCE, progress -> {
+                    if (progress.stage() == Backups.Progress.Stage.IMPORTING && reports.incrementAndGet() == 2) {
+                        throw new IllegalStateException("cancelled");
+                    }
+                }))
+                .isInstanceOf(OutcomeUnknownException.class);
+        await().until(() -> size(HiddenKeys.OWNER) + size(HiddenKeys.PAGE) + size(HiddenKeys.IMPORT) == 0);
+        assertThat(store().get(first)).isEmpty();
     }
 
     @Test

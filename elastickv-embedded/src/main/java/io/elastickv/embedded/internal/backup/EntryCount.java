@@ -13,7 +13,9 @@ final class EntryCount {
     private boolean hasIntents;
     private boolean hasHiddenEntries;
 
-    /** Returns whether a key is an ordinary key, a key of one of the Redis databases 1 to 15, or a queue. */
+    /**
+     * Returns whether a key is an ordinary key, a key of one of the Redis databases 1 to 15, or an entry of a queue.
+     */
     static boolean isOfApplication(byte[] key) {
         return !ReservedKeys.isSystem(key) || holdsApplicationData(ReservedKeys.kindOf(key));
     }
