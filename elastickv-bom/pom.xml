@@ -63,6 +63,11 @@
             </dependency>
             <dependency>
                 <groupId>io.elastickv</groupId>
+                <artifactId>elastickv-lua</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.elastickv</groupId>
                 <artifactId>elastickv-bucket4j</artifactId>
                 <version>${project.version}</version>
             </dependency>

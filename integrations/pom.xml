@@ -23,6 +23,7 @@
         <module>elastickv-codecs</module>
         <module>elastickv-jcache</module>
         <module>elastickv-junit</module>
+        <module>elastickv-lua</module>
         <module>elastickv-micrometer</module>
         <module>elastickv-shedlock</module>
         <module>elastickv-spring-boot-starter</module>

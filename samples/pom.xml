@@ -36,6 +36,11 @@
         </dependency>
         <dependency>
             <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-lua</artifactId>
+            <version>${project.version}</version>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
             <artifactId>elastickv-jgroups-raft</artifactId>
         </dependency>
         <dependency>

@@ -11,6 +11,7 @@ import io.elastickv.redis.internal.acl.Rules;
 import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.resp.RequestParser;
+import io.elastickv.redis.internal.script.ScriptLimits;
 import io.elastickv.redis.internal.server.RedisServer;
 import io.elastickv.redis.internal.server.TlsSettings;
 import java.net.InetSocketAddress;
@@ -94,6 +95,8 @@ public final class RedisAdapter implements AutoCloseable {
         private boolean requireClientCertificates;
         private Duration tlsHandshakeTimeout = Duration.ofSeconds(10);
         private Duration timeout = Duration.ofSeconds(5);
+        private @Nullable Duration scriptTimeLimit;
+        private long scriptMemoryLimit = ScriptLimits.defaultMemoryBytes();
         private int maxClients = 10_000;
         private int threads = Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors()));
         private int maxPipeline = 512;
@@ -266,6 +269,38 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
+         * Sets how long one run of a Lua script may take, including the commands that the script calls. A script that
+         * takes longer fails, and its writes are discarded. A script runs on the leader of its first key, so use the
+         * same limit on all nodes.
+         *
+         * @param value the limit, at least 1 ms and less than the {@link #timeout}; the default is two fifths of the
+         *     timeout
+         * @return this builder
+         * @throws IllegalArgumentException if the limit is less than 1 ms
+         */
+        public Builder scriptTimeLimit(Duration value) {
+            scriptTimeLimit = atLeastAMillisecond("scriptTimeLimit", value);
+            return this;
+        }
+
+        /**
+         * Sets how much memory one run of a Lua script may hold, not counting garbage. A script that needs more fails,
+         * and its writes are discarded. A script runs on the leader of its first key, so use the same limit on all
+         * nodes.
+         *
+         * @param bytes the limit in bytes; the default is an eighth of the maximum heap size, but at most 64 MiB
+         * @return this builder
+         * @throws IllegalArgumentException if the limit is not positive
+         */
+        public Builder scriptMemoryLimit(long bytes) {
+            if (bytes < 1) {
+                throw new IllegalArgumentException("scriptMemoryLimit = " + bytes + ": must be positive");
+            }
+            scriptMemoryLimit = bytes;
+            return this;
+        }
+
+        /**
          * Sets the maximum number of connected clients. Additional clients receive an error. The default is 10,000.
          *
          * @param value the maximum number of clients
@@ -385,6 +420,7 @@ public final class RedisAdapter implements AutoCloseable {
                             new Users(password == null ? null : UnsafeBytes.array(password), users.values(), aclFile),
                             tls == null ? null : new TlsSettings(tls, requireClientCertificates, tlsHandshakeTimeout),
                             timeout,
+                            scriptLimits(),
                             maxClients,
                             threads,
                             maxPipeline,
@@ -397,6 +433,15 @@ public final class RedisAdapter implements AutoCloseable {
                 MessageBus.find(node).ifPresent(bus -> bus.configureKeyspaceEvents(events));
             }
             return adapter;
+        }
+
+        private ScriptLimits scriptLimits() {
+            Duration time = scriptTimeLimit != null ? scriptTimeLimit : ScriptLimits.defaultTime(timeout);
+            if (time.compareTo(timeout) >= 0) {
+                throw new IllegalArgumentException(
+                        "scriptTimeLimit = " + time + ": must be less than timeout = " + timeout);
+            }
+            return new ScriptLimits(time, scriptMemoryLimit);
         }
 
         private static Duration atLeastAMillisecond(String name, Duration value) {

@@ -10,6 +10,7 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.redis.fake.FakeCluster;
 import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.resp.RequestParser;
+import io.elastickv.redis.internal.script.ScriptLimits;
 import io.elastickv.redis.internal.server.RedisServer;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.io.IOException;
@@ -330,6 +331,7 @@ class RedisAdapterTest {
                 new Users(null, List.of(), null),
                 null,
                 Duration.ofSeconds(5),
+                new ScriptLimits(Duration.ofSeconds(1), 1 << 20),
                 10,
                 1,
                 512,

@@ -35,13 +35,17 @@ class RedisServerCommandsTest {
 
     @Test
     void whoWantsToRunAScriptLearnsThatThereAreNone() throws IOException {
-        for (String command : new String[] {
-            "EVAL return 0", "EVALSHA abc 0", "FCALL f 0", "SCRIPT LOAD return", "FUNCTION LOAD x", "eval_ro x 0"
-        }) {
-            assertThat(client.inline(command)).as(command).startsWith("-ERR scripts and functions are not supported: ");
+        for (String command : new String[] {"EVAL return 0", "EVALSHA abc 0", "SCRIPT LOAD return", "eval_ro x 0"}) {
+            assertThat(client.inline(command))
+                    .as(command)
+                    .startsWith("-ERR scripts need the Lua engine: ")
+                    .contains("io.elastickv:elastickv-lua");
+        }
+        for (String command : new String[] {"FCALL f 0", "FUNCTION LOAD x"}) {
+            assertThat(client.inline(command)).as(command).startsWith("-ERR functions are not supported: ");
         }
         client.inline("MULTI");
-        assertThat(client.inline("EVAL return 0")).startsWith("-ERR scripts and functions are not supported: ");
+        assertThat(client.inline("EVAL return 0")).startsWith("-ERR scripts need the Lua engine: ");
         assertThat(client.inline("EXEC")).startsWith("-EXECABORT ");
         assertThat(client.inline("CLIENT TRACKING ON")).startsWith("-ERR client tracking is not supported: ");
     }

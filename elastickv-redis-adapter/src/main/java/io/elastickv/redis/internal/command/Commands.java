@@ -6,6 +6,7 @@ import io.elastickv.redis.internal.data.ListCommands;
 import io.elastickv.redis.internal.data.SetCommands;
 import io.elastickv.redis.internal.data.SortedSetCommands;
 import io.elastickv.redis.internal.pubsub.PubSubCommands;
+import io.elastickv.redis.internal.script.ScriptCommands;
 import io.elastickv.redis.internal.stream.StreamCommands;
 
 /** Builds the table of all commands. */
@@ -32,7 +33,8 @@ public final class Commands {
         new ExpiryCommands(server.clock()).define(table);
         new TransactionCommands(server).define(table);
         UnsupportedCommands.define(table);
-        ScriptCommands.define(table);
+        ScriptCommands.define(table, server);
+        FunctionCommands.define(table);
         new PubSubCommands(server).define(table);
         new ScanCommands().define(table);
         new ObjectCommands().define(table);

@@ -62,6 +62,7 @@ final class Execution {
     private final Transaction transaction;
     private final List<Bytes> declaredKeys;
     private final InstantSource clock;
+    private final long startNanos = System.nanoTime();
     private final long seed = ThreadLocalRandom.current().nextLong();
 
     /** The errors of the commands that later passes skip. The map's key is the command's {@link #position}. */
@@ -180,17 +181,17 @@ final class Execution {
         if (skipped != null) {
             return skipped;
         }
-        long changesBefore = keyspace.changeCount() + messages;
+        long changesBefore = changeCount();
         try {
             Reply reply = code.run(invocation);
-            if (spec.writes() && keyspace.changeCount() + messages != changesBefore) {
+            if (spec.writes() && changeCount() != changesBefore) {
                 wrote = true;
                 grew |= spec.flags().contains("denyoom");
             }
             return reply;
         } catch (CommandException | WrongTypeException failure) {
             Reply error = Failures.replyTo(failure);
-            if (keyspace.changeCount() + messages == changesBefore) {
+            if (changeCount() == changesBefore) {
                 return error;
             }
             undone.put(command, error);
@@ -295,6 +296,14 @@ final class Execution {
             user = Rules.parse("script", new String(request.rules().getBytes(ISO_8859_1), UTF_8));
         }
         return user;
+    }
+
+    long elapsedNanos() {
+        return System.nanoTime() - startNanos;
+    }
+
+    long changeCount() {
+        return keyspace.changeCount() + messages;
     }
 
     CommandTable table() {

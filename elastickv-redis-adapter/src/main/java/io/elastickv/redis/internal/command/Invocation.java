@@ -73,6 +73,16 @@ public final class Invocation extends Arguments {
         return execution.nowMillis(null);
     }
 
+    /** Returns how long the commands of the request have been running, in nanoseconds. */
+    public long elapsedNanos() {
+        return execution.elapsedNanos();
+    }
+
+    /** Returns a number that grows whenever a command of the request changes a key or publishes a message. */
+    public long changeCount() {
+        return execution.changeCount();
+    }
+
     /** Returns the source of random numbers for the command. */
     public RandomGenerator random() {
         return execution.random();

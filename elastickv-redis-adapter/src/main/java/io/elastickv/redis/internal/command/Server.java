@@ -3,6 +3,7 @@ package io.elastickv.redis.internal.command;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.resp.Reply;
+import io.elastickv.redis.internal.script.ScriptLimits;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collection;
@@ -36,6 +37,9 @@ public interface Server {
 
     /** Returns the command timeout, which limits each store operation and each transaction. */
     Duration timeout();
+
+    /** Returns the limits of one run of a script. */
+    ScriptLimits scriptLimits();
 
     /** Returns the wall clock. */
     InstantSource clock();

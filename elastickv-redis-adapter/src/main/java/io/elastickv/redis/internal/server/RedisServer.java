@@ -18,6 +18,7 @@ import io.elastickv.redis.internal.command.Server;
 import io.elastickv.redis.internal.command.Statistics;
 import io.elastickv.redis.internal.resp.Reply;
 import io.elastickv.redis.internal.resp.RequestParser;
+import io.elastickv.redis.internal.script.ScriptLimits;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -73,6 +74,7 @@ public final class RedisServer implements Server, AutoCloseable {
             Users users,
             @Nullable TlsSettings tls,
             Duration timeout,
+            ScriptLimits scriptLimits,
             int maxClients,
             int threads,
             int maxCallsPerClient,
@@ -295,6 +297,11 @@ public final class RedisServer implements Server, AutoCloseable {
     @Override
     public CommandRunner runner() {
         return runner;
+    }
+
+    @Override
+    public ScriptLimits scriptLimits() {
+        return config.scriptLimits();
     }
 
     @Override

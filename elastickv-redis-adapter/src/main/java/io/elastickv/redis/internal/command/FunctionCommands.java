@@ -2,47 +2,20 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Implements {@code SCRIPT} and {@code FUNCTION} for a server that has no scripts or functions. Commands that list,
- * look up or flush scripts behave as on an empty server. Commands that load or run a script fail with an error that
- * suggests transactions instead.
+ * Implements {@code FUNCTION} for a server that has no functions. Commands that list or flush functions behave as on an
+ * empty server. Commands that load or run a function fail with an error that suggests scripts instead.
  */
-final class ScriptCommands {
+final class FunctionCommands {
 
-    private static final String NONE = "ERR scripts and functions are not supported: use MULTI, EXEC and WATCH instead";
+    private static final String NONE = "ERR functions are not supported: use EVAL or SCRIPT LOAD instead";
 
-    private ScriptCommands() {}
+    private FunctionCommands() {}
 
     static void define(CommandTable table) {
-        table.refuse(
-                NONE,
-                "eval",
-                "eval_ro",
-                "evalsha",
-                "evalsha_ro",
-                "fcall",
-                "fcall_ro",
-                "script|load",
-                "script|debug",
-                "function|load",
-                "function|restore",
-                "function|dump");
-        CommandSpec script =
-                container(table, "script", "2.6.0", "Manages scripts, which this server does not support.");
-        sub(script, "exists", -3, "noscript", "2.6.0", "Reports that none of the scripts exists.", "sha1 [sha1 ...]")
-                .tips("request_policy:all_shards response_policy:agg_logical_and")
-                .does(ScriptCommands::exists);
-        sub(script, "flush", -2, "noscript", "2.6.0", "Has no effect: there are no scripts.", "[ASYNC|SYNC]")
-                .tips("request_policy:all_nodes response_policy:all_succeeded")
-                .does(call -> flush(call, "ERR SCRIPT FLUSH only support SYNC|ASYNC option"));
-        sub(script, "kill", 2, "noscript allow_busy", "2.6.0", "Fails: no script is running.", "")
-                .tips("request_policy:all_shards response_policy:one_succeeded")
-                .does(ScriptCommands::kill);
-        sub(script, "help", 2, "loading stale", "5.0.0", "Lists the subcommands.", "")
-                .does(call -> call.reply(Help.reply("SCRIPT", SCRIPT_HELP)));
+        table.refuse(NONE, "fcall", "fcall_ro", "function|load", "function|restore", "function|dump");
         CommandSpec function =
                 container(table, "function", "7.0.0", "Manages functions, which this server does not support.");
         sub(
@@ -54,32 +27,24 @@ final class ScriptCommands {
                         "Always returns an empty list.",
                         "[LIBRARYNAME library-name-pattern] [WITHCODE]")
                 .tips("nondeterministic_output_order")
-                .does(ScriptCommands::list);
+                .does(FunctionCommands::list);
         sub(function, "stats", 2, "noscript allow_busy", "7.0.0", "Reports that there are no functions.", "")
                 .tips("nondeterministic_output request_policy:all_shards response_policy:special")
                 .does(call -> call.reply(Reply.map("running_script", Replies.NULL, "engines", NO_FUNCTIONS)));
         sub(function, "flush", -2, "write noscript", "7.0.0", "Has no effect: there are no functions.", "[ASYNC|SYNC]")
                 .tips("request_policy:all_shards response_policy:all_succeeded")
-                .does(ScriptCommands::flushFunctions);
+                .does(FunctionCommands::flushFunctions);
         sub(function, "delete", 3, "write noscript", "7.0.0", "Fails: there are no libraries.", "library-name")
                 .tips("request_policy:all_shards response_policy:all_succeeded")
                 .does(call -> call.reply(Reply.error("ERR Library not found")));
         sub(function, "kill", 2, "noscript allow_busy", "7.0.0", "Fails: no function is running.", "")
                 .tips("request_policy:all_shards response_policy:one_succeeded")
-                .does(ScriptCommands::kill);
+                .does(FunctionCommands::kill);
         sub(function, "help", 2, "loading stale", "7.0.0", "Lists the subcommands.", "")
                 .does(call -> call.reply(Help.reply("FUNCTION", FUNCTION_HELP)));
     }
 
     private static final Reply NO_FUNCTIONS = Reply.map("LUA", Reply.map("libraries_count", 0, "functions_count", 0));
-
-    private static final List<String> SCRIPT_HELP = List.of(
-            "EXISTS <sha1> [<sha1> ...]",
-            "    Return information about the existence of the scripts: there are none.",
-            "FLUSH [ASYNC|SYNC]",
-            "    Has no effect: there are no scripts.",
-            "KILL",
-            "    Fails: no script is running.");
 
     private static final List<String> FUNCTION_HELP = List.of(
             "DELETE <LIBRARY NAME>",
@@ -109,14 +74,6 @@ final class ScriptCommands {
                 .categories(flags.startsWith("write") ? "write scripting" : "scripting")
                 .since(since)
                 .doc(summary, syntax);
-    }
-
-    private static void exists(Call call) {
-        List<Reply> replies = new ArrayList<>();
-        for (int i = 2; i < call.size(); i++) {
-            replies.add(Replies.ZERO);
-        }
-        call.reply(Reply.array(replies));
     }
 
     private static void flush(Call call, String error) {

@@ -1,0 +1,108 @@
+package io.elastickv.redis.internal.script;
+
+import io.elastickv.redis.internal.command.Call;
+import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.CommandSpec;
+import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Help;
+import io.elastickv.redis.internal.command.Server;
+import io.elastickv.redis.internal.resp.Replies;
+import io.elastickv.redis.internal.resp.Reply;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.ServiceLoader;
+import java.util.concurrent.CompletableFuture;
+
+/** Defines the script commands. Without a {@link ScriptEngine}, the commands that need an engine fail. */
+public final class ScriptCommands {
+
+    private static final String NO_ENGINE =
+            "ERR scripts need the Lua engine: add the dependency io.elastickv:elastickv-lua to this node";
+
+    /** The most digests that one {@code SCRIPT EXISTS} may name, because each digest costs a lookup in the store. */
+    private static final int MAX_DIGESTS = 1000;
+
+    private static final List<String> HELP = List.of(
+            "EXISTS <sha1> [<sha1> ...]",
+            "    Report for each digest whether the cluster has the script.",
+            "FLUSH [ASYNC|SYNC]",
+            "    Delete all scripts of the cluster.",
+            "KILL",
+            "    Always fails, because a script ends by itself at the time limit.",
+            "LOAD <script>",
+            "    Store a script for all nodes, and return its digest.");
+
+    private final ScriptStore store = new ScriptStore();
+
+    private ScriptCommands() {}
+
+    /** Adds the commands to the table. */
+    public static void define(CommandTable table, Server server) {
+        new ScriptCommands().add(table, server);
+    }
+
+    private void add(CommandTable table, Server server) {
+        CommandSpec script = table.add("script", -2)
+                .group("scripting")
+                .since("2.6.0")
+                .complexity("Depends on subcommand.")
+                .doc("Manages Lua scripts.", "");
+        sub(script, "exists", -3, "noscript", "Reports which scripts exist.", "sha1 [sha1 ...]")
+                .tips("request_policy:all_shards response_policy:agg_logical_and")
+                .alone()
+                .does(this::exists);
+        sub(script, "flush", -2, "noscript", "Deletes all scripts.", "[ASYNC|SYNC]")
+                .tips("request_policy:all_nodes response_policy:all_succeeded")
+                .alone()
+                .does(this::flush);
+        sub(script, "kill", 2, "noscript allow_busy", "Fails: a script ends by itself at the time limit.", "")
+                .tips("request_policy:all_shards response_policy:one_succeeded")
+                .does(call -> call.reply(Reply.error("NOTBUSY No scripts in execution right now.")));
+        sub(script, "help", 2, "loading stale", "Lists the subcommands.", "")
+                .since("5.0.0")
+                .does(call -> call.reply(Help.reply("SCRIPT", HELP)));
+        table.refuse("ERR SCRIPT DEBUG is not supported: debug the script on a Redis server", "script|debug");
+        ServiceLoader.load(ScriptEngine.class, ScriptEngine.class.getClassLoader())
+                .findFirst()
+                .ifPresentOrElse(
+                        engine -> new EvalCommands(server, engine, store).define(table, script),
+                        () -> table.refuse(NO_ENGINE, "eval", "eval_ro", "evalsha", "evalsha_ro", "script|load"));
+    }
+
+    private static CommandSpec sub(
+            CommandSpec script, String name, int arity, String flags, String summary, String syntax) {
+        return script.sub(name, arity)
+                .flags(flags)
+                .categories("scripting")
+                .since("2.6.0")
+                .doc(summary, syntax);
+    }
+
+    private void exists(Call call) {
+        boolean active = call.runner().supportsCollections();
+        if (active && call.size() - 2 > MAX_DIGESTS) {
+            throw new CommandException("ERR SCRIPT EXISTS accepts at most " + MAX_DIGESTS + " digests: send fewer");
+        }
+        List<CompletableFuture<Boolean>> lookups = new ArrayList<>();
+        for (int i = 2; i < call.size(); i++) {
+            String sha = active ? EvalCommands.digest(call, i) : null;
+            lookups.add(sha == null ? CompletableFuture.completedFuture(false) : store.exists(call.store(), sha));
+        }
+        call.reply(
+                CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new)),
+                done -> Reply.array(lookups.stream()
+                        .map(found -> Reply.integer(found.join()))
+                        .toList()));
+    }
+
+    private void flush(Call call) {
+        if (call.size() > 3 || (call.size() == 3 && !call.is(2, "sync") && !call.is(2, "async"))) {
+            throw new CommandException("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+        } else if (call.runner().supportsCollections()) {
+            call.reply(store.flush(call.store(), call.runner().require("SCRIPT FLUSH")), done -> Replies.OK);
+        } else {
+            // No script can have been stored before cluster version 3.
+            call.reply(Replies.OK);
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package io.elastickv.redis.internal.script;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.elastickv.api.AsyncKeyValueStore;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.ScanCursor;
+import io.elastickv.api.Transaction;
+import io.elastickv.api.internal.HiddenKeys;
+import io.elastickv.api.internal.NodeInternals;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Keeps the sources of scripts in hidden entries of the store, so that every node can run a script by its digest.
+ * Thread-safe.
+ *
+ * <p>A source that {@code SCRIPT LOAD} has stored stays until {@code SCRIPT FLUSH}. A source that {@code EVAL} has
+ * stored is under a separate key, and the node that stored the source deletes it once 500 other such scripts have been
+ * used more recently. An application that generates a new script for every call therefore cannot fill the store.
+ *
+ * <p>A node that has found a script in the store trusts the finding for one second, so most calls need no lookup.
+ */
+final class ScriptStore {
+
+    private static final String PREFIX = "script:";
+    private static final String LOADED = PREFIX + "load:";
+    private static final String EVALUATED = PREFIX + "eval:";
+    private static final int MAX_EVALUATED = 500;
+    private static final int MAX_CONFIRMED = 4096;
+    private static final int FLUSH_PAGE = 64;
+    private static final long TRUST_NANOS = 1_000_000_000;
+
+    /** The time at which each script was last found in the store, least recently used first. */
+    private final Map<String, Long> confirmedNanos = new LinkedHashMap<>(16, 0.75f, true);
+
+    /** The digests of the scripts that this node has stored for {@code EVAL}, least recently used first. */
+    private final Map<String, String> evaluated = new LinkedHashMap<>(16, 0.75f, true);
+
+    /** Returns the key under which {@code SCRIPT LOAD} stores a script. */
+    static Bytes loadedKey(String sha) {
+        return key(LOADED, sha);
+    }
+
+    static Bytes evaluatedKey(String sha) {
+        return key(EVALUATED, sha);
+    }
+
+    private static Bytes key(String kind, String sha) {
+        return HiddenKeys.of(HiddenKeys.SETTING, KeySlot.of(sha.getBytes(UTF_8)), (kind + sha).getBytes(UTF_8));
+    }
+
+    /** Returns whether this node has found the script in the store within the last second. */
+    synchronized boolean isConfirmed(String sha) {
+        evaluated.computeIfPresent(sha, (used, same) -> same);
+        Long nanos = confirmedNanos.get(sha);
+        return nanos != null && System.nanoTime() - nanos < TRUST_NANOS;
+    }
+
+    private synchronized void confirm(String sha) {
+        confirmedNanos.put(sha, System.nanoTime());
+        if (confirmedNanos.size() > MAX_CONFIRMED) {
+            confirmedNanos.remove(confirmedNanos.keySet().iterator().next());
+        }
+    }
+
+    /** Records that {@code EVAL} stores a script, and returns the key of the script to delete in exchange, if any. */
+    private synchronized Optional<Bytes> admit(String sha) {
+        evaluated.put(sha, sha);
+        if (evaluated.size() <= MAX_EVALUATED) {
+            return Optional.empty();
+        }
+        String oldest = evaluated.keySet().iterator().next();
+        evaluated.remove(oldest);
+        confirmedNanos.remove(oldest);
+        return Optional.of(evaluatedKey(oldest));
+    }
+
+    private synchronized void forgetAll() {
+        confirmedNanos.clear();
+        evaluated.clear();
+    }
+
+    /** Looks the script up in the store, without transferring the source. */
+    CompletableFuture<Boolean> exists(AsyncKeyValueStore store, String sha) {
+        return store.metadata(loadedKey(sha)).thenCombine(store.metadata(evaluatedKey(sha)), (loaded, sent) -> {
+            boolean found = loaded.isPresent() || sent.isPresent();
+            if (found) {
+                confirm(sha);
+            }
+            return found;
+        });
+    }
+
+    /** Reads a script's source in a transaction. */
+    Optional<Bytes> source(Transaction transaction, String sha) {
+        Optional<Bytes> source = transaction.getAll(List.of(loadedKey(sha), evaluatedKey(sha))).values().stream()
+                .findFirst();
+        source.ifPresent(found -> confirm(sha));
+        return source;
+    }
+
+    /** Stores the script of an {@code EVAL} command, unless the store already has the script. */
+    CompletableFuture<Boolean> remember(AsyncKeyValueStore store, String sha, Bytes source) {
+        return exists(store, sha).thenCompose(found -> {
+            if (found) {
+                return CompletableFuture.completedFuture(true);
+            }
+            Optional<Bytes> evicted = admit(sha);
+            CompletableFuture<?> put = store.put(evaluatedKey(sha), source);
+            return CompletableFuture.allOf(put, evicted.isPresent() ? store.delete(evicted.get()) : put)
+                    .thenApply(done -> true);
+        });
+    }
+
+    /** Works like {@link #remember(AsyncKeyValueStore, String, Bytes)} for an {@code EVAL} inside {@code MULTI}. */
+    void remember(Transaction transaction, String sha, Bytes source) {
+        if (source(transaction, sha).isEmpty()) {
+            transaction.put(evaluatedKey(sha), source);
+            admit(sha).ifPresent(transaction::delete);
+        }
+    }
+
+    /** Deletes all scripts of the cluster. */
+    CompletableFuture<Boolean> flush(AsyncKeyValueStore store, NodeInternals internals) {
+        return flushFrom(ScanCursor.START, store, internals).whenComplete((done, failure) -> forgetAll());
+    }
+
+    private static CompletableFuture<Boolean> flushFrom(
+            ScanCursor cursor, AsyncKeyValueStore store, NodeInternals internals) {
+        return internals.scan(HiddenKeys.SETTING, cursor, FLUSH_PAGE).thenCompose(page -> {
+            CompletableFuture<?>[] deletions = page.keys().stream()
+                    .filter(key -> new String(HiddenKeys.nameOf(key), UTF_8).startsWith(PREFIX))
+                    .map(store::delete)
+                    .toArray(CompletableFuture<?>[]::new);
+            return CompletableFuture.allOf(deletions)
+                    .thenCompose(deleted -> page.isLast()
+                            ? CompletableFuture.completedFuture(true)
+                            : flushFrom(page.next(), store, internals));
+        });
+    }
+}

@@ -1,0 +1,46 @@
+package io.elastickv.lua.internal.compiler;
+
+import io.elastickv.lua.internal.vm.Instruction;
+import io.elastickv.lua.internal.vm.Origin;
+
+/**
+ * An expression that has been parsed, but whose last instruction depends on how the expression is used. A variable may
+ * still be read or assigned, and a call may still yield one result or several.
+ *
+ * @param kind the form of the expression
+ * @param index the slot of a local variable, of an indexed table or of a first result, or the index of an upvalue
+ * @param origin the name of the expression in error messages, or null
+ * @param owner the name of the indexed table in error messages, or null
+ * @param instruction the instruction of a call, of {@code ...}, of a constant or of a concatenation, and otherwise null
+ */
+record Operand(Kind kind, int index, Origin origin, Origin owner, Instruction instruction) {
+
+    /** A value that is already on top of the stack and has no name. */
+    static final Operand PUSHED = pushed(null, null);
+
+    enum Kind {
+        /** One value that is on top of the stack. */
+        PUSHED,
+        LOCAL,
+        UPVALUE,
+        GLOBAL,
+        /** A field with a constant name. The table is on the stack. */
+        FIELD,
+        /** An entry with a computed key. The table and the key are on the stack. */
+        ENTRY,
+        CALL,
+        VARARGS
+    }
+
+    static Operand pushed(Origin origin, Instruction instruction) {
+        return new Operand(Kind.PUSHED, 0, origin, null, instruction);
+    }
+
+    boolean hasSeveralValues() {
+        return kind == Kind.CALL || kind == Kind.VARARGS;
+    }
+
+    boolean isAssignable() {
+        return kind != Kind.PUSHED && !hasSeveralValues();
+    }
+}

@@ -1,0 +1,2 @@
+/** Connects the Lua interpreter to the Redis adapter: the {@code redis} table, replies, errors and limits. */
+package io.elastickv.lua.internal.redis;

@@ -1,0 +1,152 @@
+package io.elastickv.lua.internal.vm;
+
+import io.elastickv.lua.internal.vm.LimitExceededException.Limit;
+import java.util.function.LongSupplier;
+
+/**
+ * Enforces the time limit and the memory limit of one run. Not thread-safe.
+ *
+ * <p>Every loop whose length a script controls reports its steps, and the meter reads the clock after a fixed number of
+ * steps.
+ *
+ * <p>Every allocation is reported before it happens. The sum of the allocations includes garbage, so the sum alone
+ * never ends a run. When the sum exceeds the run's allowance, the meter measures the memory that is still reachable,
+ * and sets a new allowance in proportion to the result. Objects that a library function is still building are not
+ * reachable from Lua, so the meter counts all allocations of an unfinished instruction as reachable.
+ */
+public final class Meter implements AutoCloseable {
+
+    /** The memory of a boxed number. */
+    public static final int NUMBER_BYTES = 16;
+
+    /** The memory of a string, apart from its characters. */
+    public static final int STRING_BYTES = 44;
+
+    private static final int STEPS_PER_CHECK = 128;
+
+    /** The memory that a run may use without a reservation, so that large scripts cannot make small scripts fail. */
+    private static final long UNRESERVED_BYTES = 256 << 10;
+
+    private final LongSupplier clock;
+    private final long deadlineNanos;
+    private final long limitBytes;
+    private final MemoryPool pool;
+    private LongSupplier reachable = () -> 0;
+    private int stepsLeft = STEPS_PER_CHECK;
+    private long estimate;
+    private long allowance;
+    private long reserved;
+    private long retained;
+
+    /** The bytes that unfinished instructions have allocated. The interpreter lowers the value after an instruction. */
+    long unfinished;
+
+    /** Starts to meter a run. {@code clock} returns nanoseconds. */
+    public Meter(LongSupplier clock, long timeLimitNanos, long limitBytes, MemoryPool pool) {
+        this.clock = clock;
+        this.deadlineNanos = clock.getAsLong() + timeLimitNanos;
+        this.limitBytes = limitBytes;
+        this.pool = pool;
+        this.allowance = Math.min(limitBytes, UNRESERVED_BYTES);
+    }
+
+    void measureWith(LongSupplier reachable) {
+        this.reachable = reachable;
+    }
+
+    /** Reports one small unit of work. */
+    public void step() {
+        if (--stepsLeft < 0) {
+            endOfSteps();
+        }
+    }
+
+    /** Reports work that is proportional to a number of bytes. */
+    public void scan(long bytes) {
+        stepsLeft -= (int) Math.min(STEPS_PER_CHECK, bytes >> 6);
+        step();
+    }
+
+    private void endOfSteps() {
+        stepsLeft = STEPS_PER_CHECK;
+        checkTime();
+        // Arithmetic does not report its boxed results, so each step counts as one number.
+        estimate += STEPS_PER_CHECK * NUMBER_BYTES;
+        if (estimate > allowance) {
+            measure();
+        }
+    }
+
+    /** Ends the run if its time is up. */
+    public void checkTime() {
+        if (clock.getAsLong() - deadlineNanos > 0) {
+            throw new LimitExceededException(Limit.TIME);
+        }
+    }
+
+    /** Reports memory that the caller is about to allocate. */
+    public void allocate(long bytes) {
+        if (bytes > limitBytes || bytes > Integer.MAX_VALUE - 64) {
+            throw new LimitExceededException(Limit.MEMORY);
+        }
+        unfinished += bytes;
+        estimate += bytes;
+        if (estimate > allowance) {
+            measure();
+        }
+    }
+
+    /** Reports a string that the caller is about to create. */
+    public void allocateString(long length) {
+        allocate(STRING_BYTES + length);
+        scan(length);
+    }
+
+    /** Reports that memory which the current instruction has allocated is garbage. */
+    public void free(long bytes) {
+        unfinished -= bytes;
+    }
+
+    /** Reports memory outside the interpreter that stays in use until the run ends. */
+    public void retain(long bytes) {
+        allocate(bytes);
+        unfinished -= bytes;
+        retained += bytes;
+    }
+
+    /** Returns the bytes in use, including garbage that has accumulated since the last measurement. */
+    public long estimate() {
+        return estimate;
+    }
+
+    /** Measures the reachable memory, and ends the run if the result exceeds a limit. */
+    public void measure() {
+        checkTime();
+        estimate = reachable.getAsLong() + unfinished + retained;
+        if (estimate > limitBytes) {
+            throw new LimitExceededException(Limit.MEMORY);
+        }
+        // Headroom in proportion to the reachable memory keeps the cost of measuring constant per allocated byte.
+        long tight = estimate + estimate / 8;
+        long generous = Math.max(tight, Math.min(limitBytes, Math.max(UNRESERVED_BYTES, 2 * estimate)));
+        if (!reserve(generous) && !reserve(tight)) {
+            throw new LimitExceededException(Limit.SHARED_MEMORY);
+        }
+    }
+
+    private boolean reserve(long newAllowance) {
+        long wanted = Math.max(0, newAllowance - UNRESERVED_BYTES);
+        if (wanted != reserved && !pool.resize(reserved, wanted)) {
+            return false;
+        }
+        reserved = wanted;
+        allowance = newAllowance;
+        return true;
+    }
+
+    /** Returns the run's reservation to the pool. */
+    @Override
+    public void close() {
+        reserve(0);
+    }
+}
