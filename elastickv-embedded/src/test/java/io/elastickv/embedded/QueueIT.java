@@ -325,7 +325,9 @@ class QueueIT extends ServicesFixture {
         assertThat(client.admin().collections(100, PATIENCE))
                 .contains(new CollectionInfo(
                         CollectionInfo.Kind.QUEUE, "listed {x}", 3, Optional.of(new Counts(1, 1, 1, 0))));
-        assertThat(client.admin().collections(1, PATIENCE)).hasSize(1);
+        assertThat(client.admin().collections(1, PATIENCE))
+                .extracting(CollectionInfo::kind)
+                .doesNotHaveDuplicates();
 
         queue.clear();
         assertThat(client.admin().collections(100, PATIENCE))
@@ -335,6 +337,16 @@ class QueueIT extends ServicesFixture {
         queue.enqueue("d");
         assertThat(values(queue.receive(10, PATIENCE))).containsExactly("d");
         assertThat(message.acknowledge()).isFalse();
+    }
+
+    @Test
+    void setsAreListedWithTheirSizes() {
+        List.of("a", "b").forEach(node.set("tags", Codecs.utf8())::add);
+        node.sortedSet("tags", Codecs.utf8()).add("a", 1);
+        assertThat(client.admin().collections(100, PATIENCE))
+                .contains(
+                        new CollectionInfo(CollectionInfo.Kind.SET, "tags", 2, Optional.empty()),
+                        new CollectionInfo(CollectionInfo.Kind.SORTED_SET, "tags", 1, Optional.empty()));
     }
 
     @Test

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedQueue;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.ImportMode;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.QueueMessage;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,8 +17,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the work queue on a full node and with a long backlog. */
+/** Tests the work queue on a full node, in a backup and with a long backlog. */
 class QueueLimitsIT {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -38,6 +42,29 @@ class QueueLimitsIT {
                 refused.forEach(each -> assertThatThrownBy(each::join).hasCauseInstanceOf(OverloadedException.class));
             }
             assertThat(queue.counts().size()).isZero();
+        }
+    }
+
+    @Test
+    void anImportReplacesAQueueAndKeepsTheStatesOfItsMessages(@TempDir Path directory) {
+        try (LocalCluster cluster =
+                LocalCluster.builder().nodes(1).requestTimeout(PATIENCE).startAndAwaitReady()) {
+            ElastickvNode node = cluster.node(0);
+            DistributedQueue<String> queue = node.queue("jobs", Codecs.utf8());
+            List.of("dead", "ready").forEach(queue::enqueue);
+            queue.enqueue("delayed", Duration.ofHours(1));
+            queue.withMaxDeliveries(1).receive(PATIENCE).orElseThrow().reject(Duration.ZERO);
+            Path file = directory.resolve("backup");
+            node.backups().exportTo(file, PATIENCE);
+            node.store().clear();
+            assertThat(node.admin().collections(10, PATIENCE)).isEmpty();
+            queue.enqueue("replaced");
+
+            node.backups().importFrom(file, ImportMode.OVER_EXISTING, PATIENCE);
+            assertThat(queue.counts()).isEqualTo(new DistributedQueue.Counts(1, 1, 0, 1));
+            assertThat(queue.receive(10, PATIENCE))
+                    .extracting(QueueMessage::value)
+                    .containsExactly("ready");
         }
     }
 

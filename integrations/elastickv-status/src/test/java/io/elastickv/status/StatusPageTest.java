@@ -63,7 +63,7 @@ final class StatusPageTest {
         clock.addAndGet(60_000);
 
         assertThat(stalled.json(0, "")).contains("\"id\":\"0123\"", "\"maps\":{}");
-        assertThat(neverRun).hasSize(5);
+        assertThat(neverRun).hasSize(6);
     }
 
     @Test

@@ -20,15 +20,18 @@ import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.client.ScanCalls;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.ThirdVersion;
+import io.elastickv.embedded.internal.client.queue.NodeQueues;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -105,11 +108,15 @@ final class Importer {
         try (CollectionImport collections = new CollectionImport(store, writes)) {
             listener.accept(progress(0, info));
             Map<Integer, List<Entry>> bySlot = new LinkedHashMap<>();
+            Set<String> replacedQueues = new HashSet<>();
             long[] gathered = new long[1];
             contents.forEach((key, value, expiresAtMillis) -> {
                 Entry entry = new Entry(UnsafeBytes.wrap(key), UnsafeBytes.wrap(value), expiresAtMillis);
                 if (collections.accept(entry.key(), entry.value())) {
                     return;
+                }
+                if (mode == ImportMode.OVER_EXISTING && HiddenKeys.spaceOf(key) == HiddenKeys.QUEUE) {
+                    emptyQueueOnce(NodeQueues.nameOf(entry.key()), replacedQueues, writes);
                 }
                 bySlot.computeIfAbsent(KeySlot.of(key), slot -> new ArrayList<>())
                         .add(entry);
@@ -134,6 +141,17 @@ final class Importer {
                 file,
                 writes.expired());
         return new ImportResult(info, writes.entriesDone() - writes.expired(), writes.expired());
+    }
+
+    /**
+     * Deletes an existing queue before its first entry is restored. The restored queue would not know the existing
+     * messages, and could neither deliver nor delete them.
+     */
+    private void emptyQueueOnce(String name, Set<String> emptied, RepeatedWrites writes) {
+        if (emptied.add(name)) {
+            writes.add(0, 0, target -> NodeQueues.deleteEntries(store, name).thenApply(deleted -> 0));
+            writes.awaitAll();
+        }
     }
 
     private static Progress progress(long written, BackupInfo info) {

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.client.queue;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.OverloadedException;
@@ -65,7 +66,7 @@ public final class NodeQueues {
         functions.registerTransaction(FUNCTION, (transaction, keys, argument) -> {
             QueueRequest request =
                     ByteReader.decode("a queue request", UnsafeBytes.array(argument), QueueRequest::read);
-            QueueAnswer answer = new StoredQueue(store, transaction, QueueKeys.ofHead(keys.get(0))).apply(request);
+            QueueAnswer answer = new StoredQueue(store, transaction, QueueKeys.of(keys.get(0))).apply(request);
             return UnsafeBytes.wrap(ByteWriter.encode(answer));
         });
     }
@@ -78,6 +79,16 @@ public final class NodeQueues {
     /** Counts the messages of a queue without writing to the log. */
     public static CompletableFuture<DistributedQueue.Counts> count(Store store, String name) {
         return QueueReads.count(store, new QueueKeys(name));
+    }
+
+    /** Returns the name of the queue to which a key of the queues' hidden space belongs. */
+    public static String nameOf(Bytes key) {
+        return QueueKeys.of(key).name;
+    }
+
+    /** Atomically deletes all entries of a queue except its directory entry, and returns their number. */
+    public static CompletableFuture<Long> deleteEntries(Store store, String name) {
+        return new QueueKeys(name).everything(store).async().delete();
     }
 
     static UnavailableException closed() {

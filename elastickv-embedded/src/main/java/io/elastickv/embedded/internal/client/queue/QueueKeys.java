@@ -71,12 +71,12 @@ final class QueueKeys {
         this.head = key(start(HEAD, 0));
     }
 
-    /** Returns the keys of the queue whose head is stored under the given key. */
-    static QueueKeys ofHead(Bytes head) {
+    /** Returns the keys of the queue to which an entry belongs. */
+    static QueueKeys of(Bytes entryKey) {
         return new QueueKeys(ByteReader.decodeNext(
                 "the key of a queue",
-                ByteBuffer.wrap(HiddenKeys.nameOf(head)),
-                in -> new String(in.getBytes(head.length()), UTF_8)));
+                ByteBuffer.wrap(HiddenKeys.nameOf(entryKey)),
+                in -> new String(in.getBytes(entryKey.length()), UTF_8)));
     }
 
     private ByteBuffer start(byte kind, int furtherBytes) {

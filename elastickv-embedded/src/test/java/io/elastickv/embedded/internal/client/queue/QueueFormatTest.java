@@ -59,7 +59,7 @@ class QueueFormatTest {
                         "01716c" + timeAndId);
         assertThat(all)
                 .allMatch(key -> HiddenKeys.spaceOf(key) == 0x19 && KeySlot.of(key) == KeySlot.of(Bytes.utf8("q")));
-        assertThat(QueueKeys.ofHead(keys.head).name).isEqualTo("q");
+        assertThat(QueueKeys.of(keys.message(2)).name).isEqualTo("q");
     }
 
     @Test
