@@ -45,6 +45,7 @@ final class ConfigCommands {
                 .doc("Shows this adapter's settings as Redis parameters.", "");
         sub(config, "get", -3, "2.0.0", "Returns the current values of parameters.", "parameter [parameter ...]")
                 .complexity("O(N) when N is the number of configuration parameters provided")
+                .alone()
                 .does(this::get);
         sub(
                         config,
@@ -55,6 +56,7 @@ final class ConfigCommands {
                         "parameter value [parameter value ...]")
                 .complexity("O(N) when N is the number of configuration parameters provided")
                 .tips("request_policy:all_nodes response_policy:all_succeeded")
+                .alone()
                 .does(this::set);
         sub(config, "resetstat", 2, "2.0.0", "Sets the counters of INFO back to 0.", "")
                 .does(call -> {
