@@ -1,6 +1,5 @@
 package io.elastickv.redis;
 
-import static io.elastickv.redis.SharedNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,6 +9,7 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.Topic;
 import io.elastickv.embedded.LocalCluster;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RedisPubSubOnClusterIT {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final List<RedisAdapter> ADAPTERS = new ArrayList<>();
     private static LocalCluster cluster;
 

@@ -34,7 +34,16 @@ class DocumentedProgramsIT {
 
     @ParameterizedTest
     @Timeout(300)
-    @CsvSource({"maps,1", "collections,3", "queues,3", "ranges,3", "watch,1", "coordination,3", "transactions,4"})
+    @CsvSource({
+        "maps,1",
+        "collections,3",
+        "queues,3",
+        "ranges,3",
+        "watch,1",
+        "topics,1",
+        "coordination,3",
+        "transactions,4"
+    })
     void programsPrintWhatTheySay(String page, int count) throws Exception {
         List<String> programs = all("(?s)```java\\R(.*?)```", Files.readString(Path.of("../../docs", page + ".md")));
         assertThat(programs).hasSize(count);
