@@ -93,8 +93,8 @@ public interface NodeInternals {
     CompletableFuture<Optional<Bytes>> randomKey(byte space);
 
     /**
-     * Removes all keys of a space, and no other keys. Until cluster version 3 is active, no hidden keys exist, and
-     * clearing {@link HiddenKeys#VISIBLE} is the same as the store's {@code clear()}.
+     * Removes all keys of a space, and no other keys. Clearing {@link HiddenKeys#VISIBLE} also works before cluster
+     * version 3 is active, but then deletes the keys one by one.
      */
     CompletableFuture<@Nullable Void> clear(byte space);
 }

@@ -12,9 +12,14 @@ import io.elastickv.api.Transaction;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.embedded.internal.client.hidden.StoreInternals;
 import io.elastickv.embedded.internal.client.txn.CallExecutor;
 import io.elastickv.embedded.internal.client.txn.Coordinators;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandCodec;
+import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,6 +28,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -62,6 +70,33 @@ final class HiddenWritesTest {
         node.router.activated(ClusterVersion.THIRD);
         writes.forEach(write -> assertThat(write).succeedsWithin(PATIENCE));
         assertThat(store.get(HIDDEN).map(VersionedValue::value)).contains(KEY);
+    }
+
+    @Test
+    void aNodeThatDoesNotKnowOfTheThirdClusterVersionClearsOnlyTheVisibleKeys() {
+        store.put(KEY, KEY);
+        Command put = new Command.PutAll(List.of(HIDDEN.toByteArray()), List.of(new byte[1]));
+        // Another node, which knows of the version, has written the hidden key.
+        node.loop.execute(() -> Objects.requireNonNull(
+                        node.router.endpoint(replica().shardId()))
+                .write(CommandCodec.encode(Envelope.of(put)), new ProposalCallback() {
+                    @Override
+                    public void applied(Object result) {}
+
+                    @Override
+                    public void notProposed(Refusal reason, @Nullable String leaderHint) {}
+
+                    @Override
+                    public void unknown() {}
+                }));
+        Awaitility.await().atMost(PATIENCE).until(() -> store.get(HIDDEN).isPresent());
+        IntStream.range(0, 600).forEach(i -> store.put(Bytes.utf8("key" + i), KEY));
+
+        // Clearing calls no function, so the functions can be left out.
+        new StoreInternals(node.store, null).clear(HiddenKeys.VISIBLE).join();
+        assertThat(store.size()).isZero();
+        new StoreInternals(node.store, null).clear(HiddenKeys.VISIBLE).join();
+        assertThat(store.get(HIDDEN)).isPresent();
     }
 
     @Test

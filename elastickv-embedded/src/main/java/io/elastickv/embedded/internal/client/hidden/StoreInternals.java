@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Implements {@link NodeInternals} with a node's store and functions. Thread-safe. */
 public final class StoreInternals implements NodeInternals {
+    private static final int KEYS_PER_DELETE = 500;
+
     private final Store store;
     private final NodeFunctions functions;
     private final ChangeWaits waits;
@@ -61,7 +63,22 @@ public final class StoreInternals implements NodeInternals {
     @Override
     public CompletableFuture<@Nullable Void> clear(byte space) {
         return space == HiddenKeys.VISIBLE && !supportsCollections()
-                ? store.async().clear()
+                ? deleteVisibleKeys(ScanCursor.START)
                 : store.<@Nullable Void>future(ScanCalls.clear(space));
+    }
+
+    /**
+     * Deletes the visible keys page by page, with commands that every cluster version understands. The store's
+     * {@code clear()} would be faster but is not safe. A node that has just started may not know yet that cluster
+     * version 3 is active, and {@code clear()} would then also delete the hidden keys.
+     */
+    private CompletableFuture<@Nullable Void> deleteVisibleKeys(ScanCursor cursor) {
+        return store.async()
+                .scan(cursor, KEYS_PER_DELETE)
+                .thenCompose(page -> store.async()
+                        .deleteAll(page.keys())
+                        .thenCompose(deleted -> page.next().isStart()
+                                ? CompletableFuture.<@Nullable Void>completedFuture(null)
+                                : deleteVisibleKeys(page.next())));
     }
 }
