@@ -113,6 +113,26 @@ class RedisBlockingIT {
     }
 
     @Test
+    void aBlockedClientThatSendsTooMuchIsDisconnected() throws Exception {
+        try (RedisAdapter adapter = RedisAdapter.builder(cluster.node(0))
+                        .bind("127.0.0.1", 0)
+                        .timeout(TIMEOUT)
+                        .maxUnreadBytes(1 << 20)
+                        .start();
+                RawClient consumer = new RawClient(adapter.address());
+                RawClient observer = new RawClient(adapter.address())) {
+            consumer.send("BLPOP flooded 0\r\n");
+            RedisBlockingTest.awaitBlocked(observer, 1);
+
+            // The adapter closes the connection only after it has read the last of these bytes.
+            consumer.send("\n".repeat((1 << 20) + 1));
+
+            assertThat(consumer.rest()).isEmpty();
+            RedisBlockingTest.awaitBlocked(observer, 0);
+        }
+    }
+
+    @Test
     void closingAnAdapterDisconnectsItsBlockedClients() throws Exception {
         RedisAdapter adapter = startAdapter(0);
         try (RawClient consumer = new RawClient(adapter.address());
