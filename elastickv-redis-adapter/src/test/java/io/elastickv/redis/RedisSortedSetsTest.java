@@ -73,6 +73,16 @@ class RedisSortedSetsTest {
     }
 
     @Test
+    void lexicographicRangesWorkIfTheScoresRiseWithTheMembers() throws Exception {
+        try (RawClient client = SharedNode.connectAndFlush()) {
+            client.inline("ZADD k 1 a 2 b 3 c 4 d");
+
+            assertThat(client.inline("ZRANGE k [b [c BYLEX")).isEqualTo(RawClient.array("b", "c"));
+            assertThat(client.inline("ZRANGE k (d (a BYLEX REV")).isEqualTo(RawClient.array("c", "b"));
+        }
+    }
+
+    @Test
     void scoresAreParsedAndPrintedAsInRedis() throws Exception {
         List<String> scores = new ArrayList<>(
                 words(

@@ -7,7 +7,7 @@ import java.util.Arrays;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
-/** The ways to give the two ends of a range in a sorted set. Each way resolves the ends to positions in O(log n). */
+/** The ways to give the two ends of a range in a sorted set. Each way resolves the ends to positions. */
 enum SortedSetBounds {
     /** The ends are inclusive indexes. */
     RANK,
@@ -43,11 +43,34 @@ enum SortedSetBounds {
         }
         if (exclusive || prefix == '[') {
             byte[] member = Arrays.copyOfRange(argument, 1, argument.length);
-            return set -> set.rankOfMember(member, afterEqual);
+            return set -> countBefore(set, member, afterEqual);
         }
         if ((prefix == '-' || prefix == '+') && (argument.length == 1 || argument[1] == 0)) {
             return set -> prefix == '-' ? 0 : set.size();
         }
         throw new CommandException("ERR min or max not valid string range item");
+    }
+
+    /**
+     * Returns the number of members before the given bytes, including an equal member if {@code afterEqual} is true.
+     * Redis defines this order only for equal scores, but also answers correctly if the scores rise with the members. A
+     * binary search over the positions gives the same answer in that case.
+     */
+    private static long countBefore(SortedSetValue set, byte[] member, boolean afterEqual) {
+        long low = 0;
+        long high = set.size();
+        if (set.at(0).score() == set.at(high - 1).score()) {
+            return set.rankOfMember(member, afterEqual);
+        }
+        while (low < high) {
+            long middle = (low + high) >>> 1;
+            int order = Arrays.compareUnsigned(set.at(middle).member(), member);
+            if (order < 0 || (order == 0 && afterEqual)) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low;
     }
 }
