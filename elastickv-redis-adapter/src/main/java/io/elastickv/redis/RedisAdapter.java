@@ -100,6 +100,7 @@ public final class RedisAdapter implements AutoCloseable {
         private int maxClients = 10_000;
         private int threads = Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors()));
         private int maxPipeline = 512;
+        private boolean orderAcrossKeys = true;
         private @Nullable KeyspaceEvents keyspaceEvents;
         private long maxUnreadBytes =
                 Math.max(MAX_REQUEST_BYTES / 2, Runtime.getRuntime().maxMemory() / 16);
@@ -338,6 +339,21 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
+         * Sets whether the pipelined commands of a connection take effect in the order in which they were sent, even if
+         * they use different keys. The default is true, which is the behavior of Redis.
+         *
+         * <p>With false, only commands on the same key keep their order, and commands on different keys run
+         * concurrently. Another client may then see a later write before an earlier write. Use false for bulk loads.
+         *
+         * @param value whether to keep the order of commands on different keys
+         * @return this builder
+         */
+        public Builder orderAcrossKeys(boolean value) {
+            orderAcrossKeys = value;
+            return this;
+        }
+
+        /**
          * Sets how many bytes of commands and replies the adapter buffers for each client. At the limit, the adapter
          * stops reading the client's commands until the client reads replies. The default is one sixteenth of the
          * maximum heap size, but at least 32 MiB.
@@ -424,6 +440,7 @@ public final class RedisAdapter implements AutoCloseable {
                             maxClients,
                             threads,
                             maxPipeline,
+                            orderAcrossKeys,
                             maxUnreadBytes,
                             READ_PATIENCE,
                             new RequestParser.Limits(MAX_STRING_BYTES, MAX_ARGUMENTS, MAX_REQUEST_BYTES),

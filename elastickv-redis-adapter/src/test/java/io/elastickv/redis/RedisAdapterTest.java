@@ -335,6 +335,7 @@ class RedisAdapterTest {
                 10,
                 1,
                 512,
+                true,
                 1 << 20,
                 unread,
                 new RequestParser.Limits(1 << 20, 100, 1 << 20),

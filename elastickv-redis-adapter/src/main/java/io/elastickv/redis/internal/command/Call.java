@@ -57,6 +57,14 @@ public abstract class Call extends Arguments {
         throw new UnsupportedOperationException("the reply to a command in a transaction is not written separately");
     }
 
+    /**
+     * Returns a call that {@link CommandUnits} has combined with other calls to its connection, which then runs the
+     * call alone. The call must not have had any effect. May be called from any thread, instead of completing the call.
+     */
+    public void runSeparately() {
+        throw new UnsupportedOperationException("only the commands of a pipeline are combined");
+    }
+
     /** Completes the call with the given reply. */
     public abstract void reply(Reply reply);
 

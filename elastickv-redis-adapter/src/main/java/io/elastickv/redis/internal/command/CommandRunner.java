@@ -152,9 +152,7 @@ public final class CommandRunner {
      * another, so that each call gets the reply that it would have got alone.
      */
     void runAll(List<? extends Call> calls) {
-        List<Request.Step> steps = new ArrayList<>(calls.size());
-        calls.forEach(call -> steps.add(new Request.Step(call.arguments(), call.database(), call.resp3())));
-        Futures.whenDone(run(calls.get(0).client(), steps, false, null, Map.of()), (result, failure) -> {
+        Futures.whenDone(runTogether(calls), (result, failure) -> {
             if (failure != null && !(Failures.cause(failure) instanceof InvalidRequestException)) {
                 calls.forEach(call -> call.fail(failure));
             } else if (result instanceof Reply.Array all) {
@@ -167,12 +165,25 @@ public final class CommandRunner {
         });
     }
 
+    /** Runs pipelined calls in one request, without completing the calls. */
+    CompletableFuture<Reply> runTogether(List<? extends Call> calls) {
+        List<Request.Step> steps = new ArrayList<>(calls.size());
+        calls.forEach(call -> steps.add(new Request.Step(call.arguments(), call.database(), call.resp3())));
+        return run(calls.get(0).client(), steps, false, null, Map.of());
+    }
+
     private void runOneByOne(List<? extends Call> calls, int index) {
         if (index < calls.size()) {
             Call call = calls.get(index);
             Futures.whenDone(run(call, call.arguments(), null), (reply, failure) -> {
-                call.reply(failure == null ? reply : Failures.replyTo(failure));
-                runOneByOne(calls, index + 1);
+                Reply own = failure == null ? reply : Failures.replyTo(failure);
+                Reply refusal = own instanceof Reply.Failure error ? Failures.refusalAfter(error) : null;
+                call.reply(own);
+                if (refusal == null) {
+                    runOneByOne(calls, index + 1);
+                } else {
+                    calls.subList(index + 1, calls.size()).forEach(later -> later.reply(refusal));
+                }
             });
         }
     }

@@ -26,7 +26,10 @@ public final class CommandSpec {
          * commands that affect only the connection.
          */
         IMMEDIATE,
-        /** The command starts after all earlier commands that share a key with it have completed. */
+        /**
+         * The command takes effect after all earlier commands. If the adapter orders commands only by key, the command
+         * waits only for the earlier commands that share a key with it.
+         */
         BY_KEY,
         /** The command starts after all earlier commands have completed, and later commands wait for it. */
         ALONE
@@ -148,7 +151,20 @@ public final class CommandSpec {
         }
     }
 
-    private boolean takesShortcut() {
+    /**
+     * Returns whether the command may run in one request with other pipelined commands. A script may not, because a
+     * script that exceeds a limit discards its whole request.
+     */
+    boolean isCombinable() {
+        return dataCommand != null
+                && handler == null
+                && arrival == null
+                && order == Order.BY_KEY
+                && !blocks()
+                && !categories.contains("scripting");
+    }
+
+    boolean takesShortcut() {
         Messaging messaging = table.messaging();
         return shortcut != null && !(writes && messaging != null && messaging.notifies());
     }

@@ -7,6 +7,7 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.api.internal.collection.WrongTypeException;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,6 +47,26 @@ public final class Failures {
         }
         LOG.error("A command failed unexpectedly", cause);
         return Reply.error("ERR internal error: " + cause.getClass().getSimpleName());
+    }
+
+    /**
+     * Returns the error for the commands that are refused because an earlier command of their connection got the reply
+     * {@code error}. Returns null if {@code error} is an ordinary error such as {@code WRONGTYPE}, after which Redis
+     * also runs the later commands.
+     */
+    public static @Nullable Reply refusalAfter(Reply.Failure error) {
+        String reason = "not applied: an earlier command on this connection failed; send the commands again";
+        if (error.line().startsWith("CLUSTERDOWN ")) {
+            return Reply.error("CLUSTERDOWN The cluster is down: " + reason);
+        }
+        return isOverload(error) || error.line().startsWith("ERR outcome unknown")
+                ? Reply.error("TRYAGAIN Skipped: " + reason)
+                : null;
+    }
+
+    /** Returns whether an error says that a command was refused because a node is busy or full. */
+    public static boolean isOverload(Reply.Failure error) {
+        return error.line().startsWith("TRYAGAIN ");
     }
 
     private static Reply invalid(InvalidRequestException invalid) {

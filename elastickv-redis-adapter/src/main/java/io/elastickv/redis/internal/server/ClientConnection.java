@@ -77,6 +77,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
                 server.statistics(),
                 client,
                 server.runner(),
+                server.units(),
                 this,
                 server.maxCallsPerClient(),
                 server.maxUnreadBytes());

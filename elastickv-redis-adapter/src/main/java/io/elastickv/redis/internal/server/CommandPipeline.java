@@ -9,6 +9,7 @@ import io.elastickv.redis.internal.command.CommandException;
 import io.elastickv.redis.internal.command.CommandRunner;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.CommandUnits;
 import io.elastickv.redis.internal.command.Exec;
 import io.elastickv.redis.internal.command.Handler;
 import io.elastickv.redis.internal.command.Permissions;
@@ -16,27 +17,14 @@ import io.elastickv.redis.internal.command.Statistics;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Schedules the commands of one connection. Commands on the same key take effect in the client's order, while commands
- * on different keys run concurrently. The rules are:
- *
- * <ul>
- *   <li>A command starts after all earlier commands that share a key with it have completed.
- *   <li>A command on the whole store runs alone. It waits for all earlier commands, and all later commands wait for it.
- *   <li>Adjacent commands on the same key are merged into one store operation where possible.
- *   <li>Replies are always sent in the order of the commands.
- * </ul>
+ * Accepts the commands of one connection and sends their replies in the order of the commands. A {@link Schedule}
+ * decides when each command starts.
  *
  * <p>All methods except {@link #ended} must be called on the connection's event loop. Commands that complete on other
  * threads are handed to the event loop through a lock-free list. Adding a command wakes the event loop only if the list
@@ -66,7 +54,6 @@ final class CommandPipeline {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(CommandPipeline.class);
-    private static final int MAX_GROUP = 128;
     /** The bytes of memory that one command in the pipeline occupies, not counting the arguments and the reply. */
     private static final int CALL_BYTES = 128;
 
@@ -79,10 +66,8 @@ final class CommandPipeline {
     private final long maxBytes;
 
     private final ArrayDeque<PendingCall> calls = new ArrayDeque<>();
-    private final Map<Bytes, PendingCall> lastByKey = new HashMap<>();
-    private final ArrayDeque<PendingCall> ready = new ArrayDeque<>();
+    private final Schedule schedule;
     private final AtomicReference<@Nullable PendingCall> ended = new AtomicReference<>();
-    private @Nullable PendingCall barrier;
     /** The unfinished command that may wait for data, such as {@code BLPOP}, or null if there is none. */
     private @Nullable PendingCall waiting;
 
@@ -97,11 +82,13 @@ final class CommandPipeline {
     private boolean draining;
     private boolean closing;
 
+    /** @param units runs consecutive commands together, or is null if only commands on the same key keep their order */
     CommandPipeline(
             CommandTable table,
             Statistics statistics,
             Session client,
             CommandRunner runner,
+            @Nullable CommandUnits units,
             Connection connection,
             int maxCalls,
             long maxBytes) {
@@ -109,6 +96,7 @@ final class CommandPipeline {
         this.statistics = statistics;
         this.client = client;
         this.runner = runner;
+        this.schedule = units == null ? new KeySchedule(calls) : new SerialSchedule(units);
         this.connection = connection;
         this.maxCalls = maxCalls;
         this.maxBytes = maxBytes;
@@ -236,44 +224,13 @@ final class CommandPipeline {
             call.hold(exec.bytes());
             order = exec.order();
         }
-        switch (order) {
-            case IMMEDIATE:
-                call.start();
-                run(call);
-                call.resp3 = client.resp3();
-                call.suppressed &= client.suppresses();
-                return;
-            case BY_KEY:
-                waitForKeys(call);
-                break;
-            case ALONE:
-            default:
-                for (PendingCall earlier : calls) {
-                    if (earlier != call && !earlier.done) {
-                        call.dependsOn(earlier);
-                    }
-                }
-                barrier = call;
-        }
-        if (call.blockers == 0) {
-            ready.add(call);
-        }
-    }
-
-    private void waitForKeys(PendingCall call) {
-        for (Bytes key : call.keys) {
-            waitForKey(call, key);
-        }
-        PendingCall alone = barrier;
-        if (alone != null) {
-            call.dependsOn(alone);
-        }
-    }
-
-    private void waitForKey(PendingCall call, Bytes key) {
-        PendingCall earlier = lastByKey.put(key, call);
-        if (earlier != null && earlier != call && !earlier.done) {
-            call.dependsOn(earlier);
+        if (order == CommandSpec.Order.IMMEDIATE) {
+            call.run();
+            call.resp3 = client.resp3();
+            call.suppressed &= client.suppresses();
+        } else {
+            call.scheduled = true;
+            schedule.add(call, order);
         }
     }
 
@@ -286,11 +243,8 @@ final class CommandPipeline {
         boolean more = true;
         while (more) {
             more = false;
-            PendingCall call = ready.poll();
-            while (call != null) {
+            while (schedule.startNext()) {
                 more = true;
-                start(call);
-                call = ready.poll();
             }
             PendingCall finished = ended.getAndSet(null);
             while (finished != null) {
@@ -305,56 +259,7 @@ final class CommandPipeline {
         writeReplies();
     }
 
-    private void start(PendingCall call) {
-        CommandSpec spec = Objects.requireNonNull(call.spec);
-        call.start();
-        PendingCall following = follower(call, spec);
-        if (following == null || !spec.mergeable(call)) {
-            run(call);
-            return;
-        }
-        List<PendingCall> group = new ArrayList<>();
-        group.add(call);
-        while (following != null && group.size() < MAX_GROUP && spec.mergeable(following)) {
-            following.start();
-            group.add(following);
-            following = follower(following, spec);
-        }
-        try {
-            spec.handleAll(group);
-        } catch (RuntimeException failure) {
-            group.forEach(member -> member.fail(failure));
-        }
-    }
-
-    /**
-     * Returns the next call if it can be merged with {@code call}, or else null. The next call must meet three
-     * conditions:
-     *
-     * <ul>
-     *   <li>It is the same Redis command as {@code call}, on the same keys.
-     *   <li>It is the only call that waits for {@code call}.
-     *   <li>It waits for nothing but {@code call}.
-     * </ul>
-     */
-    private static @Nullable PendingCall follower(PendingCall call, CommandSpec spec) {
-        List<PendingCall> dependants = call.dependants;
-        if (dependants == null || dependants.size() != 1) {
-            return null;
-        }
-        PendingCall next = dependants.get(0);
-        return next.blockers == 1 && next.spec == spec && Arrays.equals(next.keys, call.keys) ? next : null;
-    }
-
-    private static void run(PendingCall call) {
-        try {
-            Objects.requireNonNull(call.handler).handle(call);
-        } catch (RuntimeException failure) {
-            call.fail(failure);
-        }
-    }
-
-    /** Notifies the pipeline that a call has received its reply. May be called from any thread. */
+    /** Notifies the pipeline that a call has its reply or must run separately. May be called from any thread. */
     void ended(PendingCall call) {
         PendingCall head;
         do {
@@ -367,10 +272,16 @@ final class CommandPipeline {
     }
 
     private void finish(PendingCall call) {
+        if (call.scheduled) {
+            schedule.ended(call);
+        }
+        Reply reply = call.reply;
+        if (reply == null) {
+            return; // The schedule starts the call again.
+        }
         call.done = true;
         unfinished--;
-        Reply reply = call.reply;
-        long weight = reply == null ? 0 : reply.weight();
+        long weight = reply.weight();
         call.replyBytes = CALL_BYTES + weight;
         expectedReplyBytes = Math.max(weight, expectedReplyBytes - (expectedReplyBytes >> 4));
         count(call, reply);
@@ -382,25 +293,10 @@ final class CommandPipeline {
                 call.closeAfter = true;
             }
         }
-        if (barrier == call) {
-            barrier = null;
-        }
-        for (Bytes key : call.keys) {
-            lastByKey.remove(key, call);
-        }
-        List<PendingCall> dependants = call.dependants;
-        if (dependants != null) {
-            call.dependants = null;
-            for (PendingCall dependant : dependants) {
-                if (--dependant.blockers == 0 && !dependant.started) {
-                    ready.add(dependant);
-                }
-            }
-        }
         heldBytes += call.replyBytes - call.release();
     }
 
-    private void count(PendingCall call, @Nullable Reply reply) {
+    private void count(PendingCall call, Reply reply) {
         if (reply instanceof Reply.Failure failure) {
             statistics.error(failure);
         }

@@ -9,11 +9,13 @@ import io.elastickv.redis.internal.command.Handler;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One command in a connection's pipeline. The object exists from the command's arrival until the reply has been
- * written. Only {@link #reply} may be called from any thread; all other methods run on the connection's event loop.
+ * written. Only {@link #reply} and {@link #runSeparately} may be called from any thread. All other methods run on the
+ * connection's event loop.
  */
 final class PendingCall extends Call {
 
@@ -43,6 +45,15 @@ final class PendingCall extends Call {
     /** The action to run after the reply has been written, or null if there is none. */
     @Nullable
     Runnable afterReply;
+
+    /** The error that the call gets instead of running, because an earlier command has failed. Null otherwise. */
+    @Nullable
+    Reply refusal;
+
+    /** Whether the call was passed to the connection's {@link Schedule}. */
+    boolean scheduled;
+    /** Whether the call must not be combined with other calls. */
+    boolean separate;
 
     long replyBytes;
     boolean started;
@@ -105,7 +116,27 @@ final class PendingCall extends Call {
         return released;
     }
 
-    void start() {
+    /** Starts the call's own handler. */
+    void run() {
+        start();
+        try {
+            Objects.requireNonNull(handler).handle(this);
+        } catch (RuntimeException failure) {
+            fail(failure);
+        }
+    }
+
+    /** Starts several calls with a handler that runs them together. */
+    static void runAll(List<PendingCall> calls, CommandSpec.GroupHandler handler) {
+        calls.forEach(PendingCall::start);
+        try {
+            handler.handle(calls);
+        } catch (RuntimeException failure) {
+            calls.forEach(call -> call.fail(failure));
+        }
+    }
+
+    private void start() {
         started = true;
         startNanos = System.nanoTime();
     }
@@ -147,6 +178,12 @@ final class PendingCall extends Call {
             nanos = started ? System.nanoTime() - startNanos : 0;
             pipeline.ended(this);
         }
+    }
+
+    @Override
+    public void runSeparately() {
+        separate = true;
+        pipeline.ended(this);
     }
 
     void dependsOn(PendingCall earlier) {

@@ -13,6 +13,7 @@ import io.elastickv.redis.internal.blocking.BlockingCall;
 import io.elastickv.redis.internal.command.ClientState;
 import io.elastickv.redis.internal.command.CommandRunner;
 import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.CommandUnits;
 import io.elastickv.redis.internal.command.Commands;
 import io.elastickv.redis.internal.command.Server;
 import io.elastickv.redis.internal.command.Statistics;
@@ -78,6 +79,7 @@ public final class RedisServer implements Server, AutoCloseable {
             int maxClients,
             int threads,
             int maxCallsPerClient,
+            boolean orderAcrossKeys,
             long maxUnreadBytes,
             Duration readTimeout,
             RequestParser.Limits limits,
@@ -89,6 +91,7 @@ public final class RedisServer implements Server, AutoCloseable {
     private final ElastickvNode node;
     private final Config config;
     private final CommandRunner runner;
+    private final @Nullable CommandUnits units;
     private final Statistics statistics = new Statistics();
     private final CommandTable table;
     private final AtomicLong clientIds = new AtomicLong();
@@ -132,6 +135,7 @@ public final class RedisServer implements Server, AutoCloseable {
         this.shortLivedThreads = new ShortLivedThreads(threads);
         this.loops = shortLivedThreads.call(() -> new NioEventLoopGroup(config.threads(), threads));
         this.pause = new Pause(loops);
+        this.units = config.orderAcrossKeys() ? new CommandUnits(runner, loops) : null;
         this.blocked = new BlockedClients(
                 loops.next(), (key, version) -> NodeInternals.of(node).awaitChange(key, version));
         table.blockingHandler(call -> BlockingCall.start(call, table.resolve(call.arguments()), blocked));
@@ -273,6 +277,12 @@ public final class RedisServer implements Server, AutoCloseable {
 
     RequestParser.Limits parserLimits() {
         return config.limits();
+    }
+
+    /** Returns the object that runs pipelined commands together, or null if commands are ordered only by key. */
+    @Nullable
+    CommandUnits units() {
+        return units;
     }
 
     int maxCallsPerClient() {

@@ -1,0 +1,63 @@
+package io.elastickv.redis.internal.command;
+
+import io.elastickv.api.AsyncKeyValueStore;
+import io.elastickv.api.Bytes;
+import io.elastickv.redis.internal.resp.Replies;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+
+/**
+ * Writes consecutive {@code SET} commands without options in one transaction. The transaction reads nothing, and the
+ * commands of several connections share it, because most of the cost of a commit is per shard and not per key.
+ * Thread-safe.
+ */
+final class OrderedSets implements SharedRounds.Operation<OrderedSets.Run, Boolean> {
+
+    /** The consecutive commands of one connection, with the key and the value of each command. */
+    record Run(List<? extends Call> calls, List<Bytes> keys, List<Bytes> values) {}
+
+    private final AsyncKeyValueStore store;
+    private final SharedRounds<Run, Boolean> rounds;
+
+    OrderedSets(AsyncKeyValueStore store, ScheduledExecutorService executor) {
+        this.store = store;
+        this.rounds = new SharedRounds<>(this, executor);
+    }
+
+    void run(List<? extends Call> calls) {
+        List<Bytes> keys = new ArrayList<>(calls.size());
+        List<Bytes> values = new ArrayList<>(calls.size());
+        long bytes = 0;
+        for (Call call : calls) {
+            Bytes key = call.key(1);
+            keys.add(key);
+            values.add(Strings.stored(key, call.raw(2)));
+            bytes += (long) key.length() + call.raw(2).length;
+        }
+        rounds.submit(new Run(calls, keys, values), calls.size(), bytes);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> start(List<Run> runs) {
+        return store.transact(transaction -> {
+            for (Run run : runs) {
+                for (int i = 0; i < run.keys.size(); i++) {
+                    transaction.put(run.keys.get(i), run.values.get(i));
+                }
+            }
+            return true;
+        });
+    }
+
+    @Override
+    public void succeeded(Run run, Boolean committed) {
+        run.calls.forEach(call -> call.reply(Replies.OK));
+    }
+
+    @Override
+    public void failed(Run run, Throwable failure) {
+        CommandUnits.failed(run.calls, failure);
+    }
+}
