@@ -32,7 +32,13 @@ import picocli.CommandLine.TypeConversionException;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         usageHelpAutoWidth = true,
-        subcommands = {ElasticCommand.class, StorageCommand.class, StorageLimitsCommand.class, NearCacheCommand.class},
+        subcommands = {
+            ElasticCommand.class,
+            StorageCommand.class,
+            StorageLimitsCommand.class,
+            NearCacheCommand.class,
+            RedisCommand.class
+        },
         description = "Benchmarks a cluster of three nodes in this process. By default, measures puts and gets "
                 + "at several levels of concurrency. To run a different benchmark, give one of --fill, "
                 + "--restart, --rejoin, --checkpoint, --idle, --tls, --services, --contention or --against.")

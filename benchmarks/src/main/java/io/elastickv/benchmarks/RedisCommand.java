@@ -1,0 +1,142 @@
+package io.elastickv.benchmarks;
+
+import io.elastickv.embedded.Durability;
+import io.elastickv.embedded.StorageEngine;
+import io.elastickv.redis.RedisAdapter;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Compares the Redis adapter of a cluster of three nodes with a Redis server that syncs every write to disk. */
+@Command(
+        name = "redis",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        usageHelpAutoWidth = true,
+        description = "Compares the Redis adapter of three nodes with redis-server and 'appendfsync always', and "
+                + "compares writes to collections with SET. Needs redis-server and redis-benchmark on the PATH.")
+final class RedisCommand implements Callable<Integer> {
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(names = "--no-strings", description = "Skips the comparison with redis-server.")
+    private boolean noStrings;
+
+    @Option(names = "--no-collections", description = "Skips the writes to collections.")
+    private boolean noCollections;
+
+    @Option(
+            names = "--writes",
+            split = ",",
+            paramLabel = "COMMAND",
+            defaultValue = "HSET,LPUSH,SADD,ZADD",
+            description = "The commands on collections. Default: ${DEFAULT-VALUE}")
+    private List<RedisRun.Write> writes = List.of();
+
+    @Option(
+            names = "--sizes",
+            split = ",",
+            paramLabel = "N",
+            defaultValue = "100,1000000",
+            description = "The numbers of elements in a collection. Default: ${DEFAULT-VALUE}")
+    private List<Integer> sizes = List.of();
+
+    @Option(
+            names = "--millis",
+            paramLabel = "MS",
+            defaultValue = "1000",
+            description = "The approximate duration of each measurement. Default: ${DEFAULT-VALUE}")
+    private int millis = 1000;
+
+    @Option(
+            names = "--rounds",
+            paramLabel = "N",
+            defaultValue = "3",
+            description = "The number of measurements for each load. Default: ${DEFAULT-VALUE}")
+    private int rounds = 3;
+
+    @Option(names = "--unordered", description = "Starts the adapters with orderAcrossKeys(false).")
+    private boolean unordered;
+
+    @Option(
+            names = "--data",
+            paramLabel = "DIR",
+            description = "The parent of the data directories. Default: the JVM's directory for temporary files")
+    private Path data = Path.of(System.getProperty("java.io.tmpdir"));
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        BenchmarkMain.check(spec, "--millis", millis, 1, 600_000);
+        BenchmarkMain.check(spec, "--rounds", rounds, 1, 100);
+        sizes.forEach(size -> BenchmarkMain.check(spec, "--sizes", size, 1, BenchmarkMain.MAX_KEYS));
+        Path directory = Files.createTempDirectory(Files.createDirectories(data), "elastickv-benchmark-");
+        BenchmarkCluster.Settings settings =
+                new BenchmarkCluster.Settings(8, Durability.FSYNC, StorageEngine.OFF_HEAP, null, null);
+        List<RedisAdapter> adapters = new ArrayList<>();
+        try (BenchmarkCluster cluster = BenchmarkCluster.start(settings, directory)) {
+            try {
+                cluster.nodes()
+                        .forEach(node -> adapters.add(RedisAdapter.builder(node)
+                                .bind("127.0.0.1", 0)
+                                .timeout(Duration.ofSeconds(60))
+                                .orderAcrossKeys(!unordered)
+                                .start()));
+                measure(new RedisPort(adapters.get(0).address().getPort()), directory);
+            } finally {
+                adapters.forEach(RedisAdapter::close);
+            }
+        } finally {
+            BenchmarkMain.remove(directory);
+        }
+        return 0;
+    }
+
+    private void measure(RedisPort adapter, Path directory) throws IOException, InterruptedException {
+        RedisRun run = new RedisRun(
+                adapter, millis / 1000.0, rounds, spec.commandLine().getOut());
+        if (!noStrings) {
+            RedisPort redis = new RedisPort(BenchmarkCluster.freePorts().get(0));
+            Process server = startRedis(redis.port(), directory);
+            Thread hook = new Thread(server::destroyForcibly, "elastickv-benchmark-cleaner");
+            Runtime.getRuntime().addShutdownHook(hook);
+            try {
+                SingleNode.await("redis-server to start", () -> answers(redis));
+                run.compareStrings(redis);
+            } finally {
+                server.destroyForcibly().waitFor();
+                Runtime.getRuntime().removeShutdownHook(hook);
+            }
+        }
+        if (!noCollections) {
+            run.compareCollections(writes, sizes);
+        }
+    }
+
+    private static Process startRedis(int port, Path directory) throws IOException {
+        List<String> command = new ArrayList<>(List.of("redis-server", "--bind", "127.0.0.1", "--port", "" + port));
+        command.addAll(List.of("--appendonly", "yes", "--appendfsync", "always", "--save", ""));
+        return new ProcessBuilder(command)
+                .directory(directory.toFile())
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+    }
+
+    private static boolean answers(RedisPort redis) {
+        try {
+            redis.send(List.of("PING"));
+            return true;
+        } catch (IOException notYet) {
+            return false;
+        }
+    }
+}
