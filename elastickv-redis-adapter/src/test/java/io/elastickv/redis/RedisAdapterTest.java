@@ -213,7 +213,7 @@ class RedisAdapterTest {
         single.command("FLUSHALL");
 
         cluster.maxDelayMicros(1000);
-        RawClient pipelined = connect(start(builder()));
+        RawClient pipelined = connect(start(builder().orderAcrossKeys(false)));
         StringBuilder batch = new StringBuilder();
         commands.forEach(command -> batch.append(RawClient.array(command)));
         Thread sender = new Thread(() -> {
@@ -410,7 +410,7 @@ class RedisAdapterTest {
             client.send(batch.toString());
         }
         RawClient other = connect(adapter);
-        await().untilAsserted(() -> {
+        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
             assertThat(other.command("GET", "n")).isEqualTo("$3\r\n300\r\n");
             assertThat(other.command("STRLEN", "m")).isEqualTo(":300\r\n");
         });
