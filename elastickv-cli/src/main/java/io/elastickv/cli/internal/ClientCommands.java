@@ -59,6 +59,7 @@ final class ClientCommands {
                 .addSubcommand(new PlacementCommands.Replication(session))
                 .addSubcommand(new BackupCommands.Export(session))
                 .addSubcommand(new BackupCommands.Import(session))
+                .addSubcommand(new CopyRedisCommand(session))
                 .addSubcommand(new ReplicaCommands.Add(session))
                 .addSubcommand(new ReplicaCommands.Remove(session))
                 .addSubcommand(new ReadyCommand(session))

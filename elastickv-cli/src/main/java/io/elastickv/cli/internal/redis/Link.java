@@ -1,0 +1,150 @@
+package io.elastickv.cli.internal.redis;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import redis.clients.jedis.Connection;
+import redis.clients.jedis.exceptions.JedisDataException;
+import redis.clients.jedis.exceptions.JedisException;
+
+/**
+ * A connection to a Redis server. A command is a list of words, each of which is a byte array or is sent as its
+ * {@code toString()}. A reply is null, a {@code Long}, a byte array or a list of replies. Not thread-safe.
+ *
+ * <p>An error reply that concerns only the command's key causes a {@link KeyException}. Any other failure causes an
+ * {@link IllegalStateException} that names the server.
+ */
+final class Link implements AutoCloseable {
+
+    /** The error replies that later keys would get too, although their code is the general {@code ERR}. */
+    private static final List<String> GENERAL_ERRORS =
+            List.of("cluster version", "outcome unknown", "unknown command", "max number of clients");
+
+    private final Endpoint endpoint;
+    private final Connection connection;
+
+    Link(Endpoint endpoint) {
+        this.endpoint = endpoint;
+        try {
+            connection = new Connection(endpoint.address, endpoint.config);
+        } catch (JedisException e) {
+            throw failed(e);
+        }
+    }
+
+    /** Runs a command whose reply may be null. */
+    @Nullable
+    Object call(Object... words) {
+        return callAll(List.of(List.of(words))).get(0);
+    }
+
+    /** Runs a command that older servers do not know, or that a user may lack the permission for. */
+    @Nullable
+    Object callIfPossible(Object... words) {
+        send(List.of(words));
+        Object reply = guarded(() -> connection.getMany(1)).get(0);
+        return reply instanceof JedisDataException error
+                        && String.valueOf(error.getMessage()).matches("(?s)(NOPERM|ERR unknown command).*")
+                ? null
+                : checked(reply);
+    }
+
+    /** Sends several commands at once, and returns their replies. */
+    List<Object> callAll(List<List<Object>> commands) {
+        commands.forEach(this::send);
+        List<Object> replies = guarded(() -> connection.getMany(commands.size()));
+        replies.forEach(this::checked);
+        return replies;
+    }
+
+    /** Runs commands between {@code MULTI} and {@code EXEC}, and returns their replies. */
+    List<Object> transact(List<List<Object>> commands) {
+        List<List<Object>> all = new ArrayList<>(commands);
+        all.add(0, List.of("MULTI"));
+        all.add(List.of("EXEC"));
+        List<Object> replies = list(callAll(all).get(all.size() - 1));
+        replies.forEach(this::checked);
+        return replies;
+    }
+
+    private void send(List<Object> command) {
+        byte[][] words = command.stream().map(Link::bytes).toArray(byte[][]::new);
+        try {
+            connection.sendCommand(() -> words[0], Arrays.copyOfRange(words, 1, words.length));
+        } catch (JedisException e) {
+            throw failed(e);
+        }
+    }
+
+    private @Nullable Object checked(@Nullable Object reply) {
+        if (reply instanceof JedisDataException error) {
+            String message = String.valueOf(error.getMessage());
+            if (message.startsWith("WRONGTYPE")) {
+                throw new KeyException("the key changed its type during the copy");
+            }
+            if (message.startsWith("ERR") && GENERAL_ERRORS.stream().noneMatch(message::contains)) {
+                throw new KeyException(endpoint + " replied: " + message);
+            }
+            throw failed(error);
+        }
+        return reply;
+    }
+
+    private <T> T guarded(Supplier<T> operation) {
+        try {
+            return operation.get();
+        } catch (JedisException e) {
+            throw failed(e);
+        }
+    }
+
+    private IllegalStateException failed(JedisException e) {
+        Throwable cause = e.getCause() != null || e.getSuppressed().length == 0 ? e.getCause() : e.getSuppressed()[0];
+        return new IllegalStateException(
+                endpoint + ": " + e.getMessage() + (cause == null ? "" : " (" + cause.getMessage() + ")"), e);
+    }
+
+    static byte[] bytes(@Nullable Object word) {
+        return word instanceof byte[] bytes ? bytes : String.valueOf(word).getBytes(UTF_8);
+    }
+
+    static String text(@Nullable Object reply) {
+        return new String(bytes(reply), UTF_8);
+    }
+
+    static long number(@Nullable Object reply) {
+        return reply instanceof Long number ? number : Long.parseLong(text(reply));
+    }
+
+    @SuppressWarnings("unchecked")
+    static List<Object> list(@Nullable Object reply) {
+        return reply == null ? List.of() : (List<Object>) reply;
+    }
+
+    /** Converts a reply that alternates names and values. A name whose value is null is left out. */
+    static Map<String, Object> map(@Nullable Object reply) {
+        List<Object> items = list(reply);
+        Map<String, Object> map = new HashMap<>();
+        for (int i = 0; i + 1 < items.size(); i += 2) {
+            if (items.get(i + 1) != null) {
+                map.put(text(items.get(i)), items.get(i + 1));
+            }
+        }
+        return map;
+    }
+
+    @Override
+    public void close() {
+        try {
+            connection.close();
+        } catch (JedisException e) {
+            // A broken connection cannot be flushed, but its socket is closed anyway.
+        }
+    }
+}
