@@ -155,7 +155,8 @@ class CopyRedisIT {
     }
 
     private String copyFrom(String from, int expectedCode, String... options) {
-        return copyBetween(from, "redis://:target@127.0.0.1:" + adapter.address().getPort(), expectedCode, options);
+        return copyBetween(
+                from, "redis://:target@127.0.0.1:" + adapter.address().getPort(), expectedCode, options);
     }
 
     private String copyBetween(String from, String to, int expectedCode, String... options) {
@@ -212,7 +213,8 @@ class CopyRedisIT {
     }
 
     private static String repeat(String format) {
-        return String.join("", IntStream.range(0, 1_300).mapToObj(format::formatted).toList());
+        return String.join(
+                "", IntStream.range(0, 1_300).mapToObj(format::formatted).toList());
     }
 
     @Test

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A large entry is stored in a page of its own. The bucket then holds a link whose key is the field's hash.
  *
- * <p>A new table is <em>ordered</em>: it stays in the head and keeps its fields in the order of insertion. The caller
- * must call {@link #dropOrder} before the table becomes large.
+ * <p>A new table is <em>ordered</em>: it stays in the head and keeps its fields in the order of insertion. The table
+ * stops being ordered when the caller calls {@link #dropOrder}, or at the latest when its entries exceed 128 KiB.
  */
 public final class FieldTable {
     private static final int SPLIT_AVERAGE_BYTES = 640;
@@ -150,6 +150,7 @@ public final class FieldTable {
         write(bucket, changed);
         bytes += changed.length - node.bytes.length;
         size += (value == null ? 0 : 1) - (found ? 1 : 0);
+        ordered &= bytes <= Thresholds.MAX_SMALL_BYTES;
         resize();
         return previous;
     }

@@ -11,16 +11,15 @@ import org.jspecify.annotations.Nullable;
  * A map from fields to values, stored in a {@link FieldTable}.
  *
  * <p>Redis lists the fields of a small hash in the order of insertion, and applications have come to rely on that. A
- * hash does the same until it has more than 512 fields, or a field or value of more than 64 bytes.
+ * hash does the same until its size, or the length of a field or value, exceeds the {@link Thresholds}.
  */
 public final class HashValue {
-    private static final int MAX_ORDERED_FIELDS = 512;
-    private static final int MAX_ORDERED_BYTES = 64;
-
     private final FieldTable table;
+    private final Thresholds thresholds;
 
     private HashValue(StoredCollection collection) {
         this.table = collection.table();
+        this.thresholds = collection.thresholds();
     }
 
     /** Returns the hash of a key, or null if the key does not exist. */
@@ -47,7 +46,8 @@ public final class HashValue {
     public boolean put(byte[] field, byte[] value) {
         boolean added = table.put(field, value) == null;
         if (table.isOrdered()
-                && (table.size() > MAX_ORDERED_FIELDS || Math.max(field.length, value.length) > MAX_ORDERED_BYTES)) {
+                && (table.size() > thresholds.hashFields()
+                        || Math.max(field.length, value.length) > thresholds.hashValueBytes())) {
             table.dropOrder();
         }
         return added;

@@ -46,6 +46,7 @@ public final class Keyspace {
 
     final Transaction tx;
     private final LongSupplier randomIds;
+    private final Thresholds thresholds;
     private final Map<Bytes, State> states = new LinkedHashMap<>();
     private long changeCount;
 
@@ -55,8 +56,18 @@ public final class Keyspace {
      * @param randomIds supplies random numbers with 64 bits, for the ids of collections and the seeds of hash tables
      */
     public Keyspace(Transaction tx, LongSupplier randomIds) {
+        this(tx, randomIds, Thresholds.DEFAULT);
+    }
+
+    /** Creates a view of a transaction that applies the given thresholds to the collections that it changes. */
+    public Keyspace(Transaction tx, LongSupplier randomIds, Thresholds thresholds) {
         this.tx = tx;
         this.randomIds = randomIds;
+        this.thresholds = thresholds;
+    }
+
+    public Thresholds thresholds() {
+        return thresholds;
     }
 
     /** Returns a number that grows with every change, including the changes to collections. */

@@ -15,15 +15,15 @@ import org.jspecify.annotations.Nullable;
  * A set of byte strings. The members are the fields of a {@link FieldTable}, and have empty values.
  *
  * <p>Redis lists a small set of integers in numeric order, and applications have come to rely on that. A set does the
- * same as long as it has only ever held integers, and never more than 512 of them.
+ * same as long as it has only ever held integers, and never more than the {@link Thresholds} allow.
  */
 public final class SetValue {
-    private static final int MAX_SORTED_INTEGERS = 512;
-
     private final FieldTable table;
+    private final long maxSortedIntegers;
 
     private SetValue(StoredCollection collection) {
         this.table = collection.table();
+        this.maxSortedIntegers = collection.thresholds().setIntegers();
     }
 
     /** Returns the set of a key, or null if the key does not exist. */
@@ -48,7 +48,7 @@ public final class SetValue {
     /** Adds a member, and returns whether the member is new. */
     public boolean add(byte[] member) {
         boolean added = table.putIfAbsent(member, Node.NO_BYTES) == null;
-        if (added && table.isOrdered() && (table.size() > MAX_SORTED_INTEGERS || !isInteger(member))) {
+        if (added && table.isOrdered() && (table.size() > maxSortedIntegers || !isInteger(member))) {
             table.dropOrder();
         }
         return added;

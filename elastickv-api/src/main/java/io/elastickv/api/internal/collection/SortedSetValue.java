@@ -21,9 +21,6 @@ import org.jspecify.annotations.Nullable;
  * <p>The scores -0.0 and 0.0 are equal. As in Redis, a small set stores both as 0.0, and a large set keeps the sign.
  */
 public final class SortedSetValue {
-    private static final int MAX_SMALL_SIZE = 128;
-    private static final int MAX_SMALL_MEMBER_BYTES = 64;
-
     /** The value in the tree for a member whose score is -0.0. All other members have an empty value. */
     private static final byte[] NEGATIVE_ZERO = {1};
 
@@ -78,7 +75,8 @@ public final class SortedSetValue {
         }
         if (previous != null) {
             order.remove(orderKey(previous, member));
-        } else if (size() >= MAX_SMALL_SIZE || member.length > MAX_SMALL_MEMBER_BYTES) {
+        } else if (size() >= collection.thresholds().sortedSetMembers()
+                || member.length > collection.thresholds().sortedSetMemberBytes()) {
             scores.dropOrder();
         }
         double stored = scores.isOrdered() ? score + 0.0 : score;
@@ -116,10 +114,27 @@ public final class SortedSetValue {
 
     /**
      * Returns the number of members whose bytes are less than the given bytes, plus an equal member if {@code after} is
-     * true. The result is meaningful only if all members have the same score.
+     * true. The result is meaningful only if the order of the members' bytes agrees with the order of the set, for
+     * example because all members have the same score.
      */
     public long rankOfMember(byte[] member, boolean after) {
-        return size() == 0 ? 0 : rankOf(at(0).score(), member, after);
+        if (size() == 0) {
+            return 0;
+        }
+        double lowest = at(0).score();
+        if (lowest == at(size() - 1).score()) {
+            return rankOf(lowest, member, after);
+        }
+        long low = 0;
+        for (long high = size(); low < high; ) {
+            long middle = (low + high) >>> 1;
+            if (Arrays.compareUnsigned(at(middle).member(), member) < (after ? 1 : 0)) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low;
     }
 
     /**

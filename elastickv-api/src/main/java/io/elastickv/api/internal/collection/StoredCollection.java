@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.UnsafeBytes;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,8 +17,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoredCollection {
     private static final int MAX_TREES = 16;
+    private static final long ENTRY_OVERHEAD_BYTES = 2;
+    private static final long MAX_SAMPLED_BYTES = 1 << 20;
 
     private final ValueType type;
+    private final Thresholds thresholds;
     private final List<CountedTree> trees = new ArrayList<>(2);
     private byte[] metadata = Node.NO_BYTES;
     private @Nullable FieldTable table;
@@ -29,6 +33,7 @@ public final class StoredCollection {
     /** Creates an empty collection. */
     StoredCollection(Keyspace keyspace, Bytes key, ValueType type) {
         this.type = type;
+        this.thresholds = keyspace.thresholds();
         this.pages = new Pages(keyspace, KeySlot.of(key));
     }
 
@@ -87,6 +92,29 @@ public final class StoredCollection {
 
     public ValueType type() {
         return type;
+    }
+
+    public Thresholds thresholds() {
+        return thresholds;
+    }
+
+    /** Estimates the stored size in bytes from the first {@code samples} entries of the table and of each tree. */
+    public long estimateBytes(int samples) {
+        long bytes = Head.HEADER_BYTES + (long) metadata.length;
+        for (CountedTree tree : trees) {
+            bytes += tree.size() == 0 ? 0 : estimateBytes(tree.from(0, false), tree.size(), samples);
+        }
+        return bytes + (table == null ? 0 : estimateBytes(table.iterator(), table.size(), samples));
+    }
+
+    private static long estimateBytes(Iterator<Entry> entries, long size, int samples) {
+        long bytes = 0;
+        int seen = 0;
+        for (; seen < samples && bytes < MAX_SAMPLED_BYTES && entries.hasNext(); seen++) {
+            Entry entry = entries.next();
+            bytes += ENTRY_OVERHEAD_BYTES + entry.key().length + entry.value().length;
+        }
+        return seen == 0 ? 0 : Math.round((double) bytes / seen * size);
     }
 
     /** Returns the tree with an index from 0 to 15. A tree that has not been used before is empty. */

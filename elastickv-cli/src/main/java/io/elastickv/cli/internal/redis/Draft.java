@@ -116,8 +116,10 @@ final class Draft {
      */
     boolean publish(long expiresAtMillis, boolean replace) {
         List<Object> rename = List.of(replace ? "RENAME" : "RENAMENX", name, key);
-        List<Object> expire = expiresAtMillis < 0 ? List.of("PERSIST", name) : List.of("PEXPIREAT", name, expiresAtMillis);
-        Object renamed = target.transact(List.of(expire, rename, List.of("DEL", name))).get(1);
+        List<Object> expire =
+                expiresAtMillis < 0 ? List.of("PERSIST", name) : List.of("PEXPIREAT", name, expiresAtMillis);
+        Object renamed =
+                target.transact(List.of(expire, rename, List.of("DEL", name))).get(1);
         stored = false;
         return replace || Link.number(renamed) == 1;
     }

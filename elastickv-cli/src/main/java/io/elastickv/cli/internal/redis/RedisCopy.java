@@ -192,7 +192,8 @@ public final class RedisCopy {
                     return (byte[]) keys.poll();
                 }
                 ended = true; // If the call fails, the other threads must not use the broken connection.
-                List<Object> reply = list(source.call("SCAN", cursor, "MATCH", options.pattern, "COUNT", KEYS_PER_SCAN));
+                List<Object> reply =
+                        list(source.call("SCAN", cursor, "MATCH", options.pattern, "COUNT", KEYS_PER_SCAN));
                 cursor = text(reply.get(0));
                 keys.addAll(list(reply.get(1)));
                 ended = cursor.equals("0");

@@ -45,7 +45,8 @@ final class StreamCopier {
         for (String from = "-"; from != null; ) {
             List<Object> entries = list(source.call("XRANGE", key, from, lastId, "COUNT", draft.nextCount()));
             for (Object entry : entries) {
-                List<Object> add = new ArrayList<>(List.of("XADD", draft.name(), list(entry).get(0)));
+                List<Object> add = new ArrayList<>(
+                        List.of("XADD", draft.name(), list(entry).get(0)));
                 add.addAll(list(list(entry).get(1)));
                 draft.addCommand(add);
             }
@@ -55,8 +56,8 @@ final class StreamCopier {
 
     private void copyGroup(Map<String, Object> info) {
         Object group = Objects.requireNonNull(info.get("name"));
-        List<Object> create = new ArrayList<>(
-                List.of("XGROUP", "CREATE", draft.name(), group, text(info.get("last-delivered-id"))));
+        List<Object> create =
+                new ArrayList<>(List.of("XGROUP", "CREATE", draft.name(), group, text(info.get("last-delivered-id"))));
         addOption(create, "ENTRIESREAD", info.get("entries-read"));
         draft.addCommand(create);
         for (Object consumer : list(source.call("XINFO", "CONSUMERS", key, group))) {

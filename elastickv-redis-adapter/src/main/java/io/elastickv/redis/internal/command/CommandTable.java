@@ -17,6 +17,7 @@ public final class CommandTable {
     private final Map<String, CommandSpec> commands = new LinkedHashMap<>();
     private final Map<String, String> refused = new HashMap<>();
     private Handler blockingHandler = Call::runAtLeader;
+    private final Hints hints = new Hints();
     private @Nullable Messaging messaging;
 
     /** Adds a command and returns its specification, which the caller fills in. */
@@ -55,6 +56,11 @@ public final class CommandTable {
     @Nullable
     Messaging messaging() {
         return messaging;
+    }
+
+    /** Returns the tuning parameters that {@code CONFIG SET} changes. */
+    Hints hints() {
+        return hints;
     }
 
     /** Resets the statistics of all commands. */

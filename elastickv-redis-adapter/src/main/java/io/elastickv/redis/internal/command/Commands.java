@@ -38,8 +38,9 @@ public final class Commands {
         new PubSubCommands(server).define(table);
         new ScanCommands().define(table);
         new ObjectCommands().define(table);
+        MemoryCommands.define(table);
         new ServerCommands(server, table).define();
-        new ConfigCommands(server).define(table);
+        new ConfigCommands(server, table.hints()).define(table);
         new AclCommands(server, table).define();
         new ClusterCommands(server).define(table);
         new CommandCommands(table).define();

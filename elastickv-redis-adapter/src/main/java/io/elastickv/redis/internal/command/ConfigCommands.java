@@ -30,10 +30,11 @@ final class ConfigCommands {
 
     private static final String EVENTS = "notify-keyspace-events";
 
-    private final Hints hints = new Hints();
+    private final Hints hints;
     private final Server server;
 
-    ConfigCommands(Server server) {
+    ConfigCommands(Server server, Hints hints) {
+        this.hints = hints;
         this.server = server;
     }
 
@@ -52,7 +53,7 @@ final class ConfigCommands {
                         "set",
                         -4,
                         "2.0.0",
-                        "Selects keyspace notifications, or sets tuning parameters that have no effect.",
+                        "Selects keyspace notifications, or sets tuning parameters.",
                         "parameter value [parameter value ...]")
                 .complexity("O(N) when N is the number of configuration parameters provided")
                 .tips("request_policy:all_nodes response_policy:all_succeeded")

@@ -109,7 +109,10 @@ final class Execution {
     }
 
     private Keyspace newKeyspace() {
-        return new Keyspace(transaction, () -> ThreadLocalRandom.current().nextLong());
+        return new Keyspace(
+                transaction,
+                () -> ThreadLocalRandom.current().nextLong(),
+                table.hints().thresholds());
     }
 
     /**

@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.command;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.elastickv.api.internal.collection.Thresholds;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -12,9 +13,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The {@code CONFIG} parameters with which Redis tunes its value encodings and background work. The adapter only stores
- * these parameters: {@code CONFIG SET} accepts the same values as in Redis, and {@code CONFIG GET} returns the stored
- * value. The parameters have no other effect. Thread-safe.
+ * The {@code CONFIG} parameters with which Redis tunes its value encodings and background work. {@code CONFIG SET}
+ * accepts the same values as in Redis, and {@code CONFIG GET} returns the stored value. Only the parameters that make
+ * up the {@link #thresholds()} have an effect. Thread-safe.
  */
 final class Hints {
 
@@ -96,6 +97,7 @@ final class Hints {
     }
 
     private final Map<String, String> values = new ConcurrentHashMap<>();
+    private volatile Thresholds thresholds = Thresholds.DEFAULT;
 
     Hints() {
         HINTS.forEach((name, hint) -> values.put(name, hint.initial));
@@ -180,8 +182,25 @@ final class Hints {
         return all;
     }
 
-    void set(String name, String value) {
+    synchronized void set(String name, String value) {
         values.put(newName(name), value);
+        thresholds = new Thresholds(
+                valueOf("hash-max-listpack-entries"),
+                valueOf("hash-max-listpack-value"),
+                valueOf("set-max-intset-entries"),
+                valueOf("zset-max-listpack-entries"),
+                valueOf("zset-max-listpack-value"),
+                valueOf("stream-node-max-entries"),
+                valueOf("stream-node-max-bytes"));
+    }
+
+    private long valueOf(String name) {
+        return Long.parseLong(values.getOrDefault(name, "0"));
+    }
+
+    /** Returns the thresholds for the commands that run on this node. */
+    Thresholds thresholds() {
+        return thresholds;
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.elastickv.redis.internal.stream;
 
 import io.elastickv.api.internal.collection.CountedTree;
+import io.elastickv.api.internal.collection.Thresholds;
 import io.elastickv.redis.internal.command.Ascii;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -8,19 +9,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Divides a stream into the blocks that approximate trimming removes as a whole. Redis stores a stream in nodes of at
- * most 100 entries or 4 KiB, and {@code MAXLEN ~} removes only whole nodes. Blocks have the same boundaries as those
- * nodes, so trimming leaves the same entries as in Redis. Blocks have no influence on how entries are stored.
+ * Divides a stream into the blocks that approximate trimming removes as a whole. Redis stores a stream in nodes of a
+ * configurable size, and {@code MAXLEN ~} removes only whole nodes. Blocks have the same boundaries as those nodes, so
+ * trimming leaves the same entries as in Redis. Blocks have no influence on how entries are stored.
  *
  * <p>A tree holds the last ID of each full block. The open block, which receives new entries, is described in the
  * stream's metadata, so most additions do not change that tree.
  */
 final class Blocks {
 
-    static final int MAX_ENTRIES = 100;
     static final int METADATA_BYTES = 2 * StreamId.BYTES + 3 * Integer.BYTES;
 
-    private static final int MAX_BYTES = 4096;
+    /** The size at which a block is full regardless of the settings, so that the block's counters cannot overflow. */
+    private static final int MAX_BYTES = 1 << 30;
+
     private static final int EMPTY_NODE_BYTES = 13;
     private static final byte[] NO_VALUE = new byte[0];
 
@@ -53,7 +55,7 @@ final class Blocks {
     }
 
     /** Assigns a new entry to the open block, after starting a new block if the entry does not fit. */
-    void add(StreamId id, List<byte[]> namesAndValues) {
+    void add(StreamId id, List<byte[]> namesAndValues, Thresholds thresholds) {
         int fields = namesAndValues.size() / 2;
         int rawBytes = 0;
         int names = 1;
@@ -67,7 +69,7 @@ final class Blocks {
             nameBytes += packedSize(name);
             valueBytes += packedSize(value);
         }
-        if (openEntries > 0 && (openEntries >= MAX_ENTRIES || openBytes + rawBytes >= MAX_BYTES)) {
+        if (openEntries > 0 && isFull(rawBytes, thresholds)) {
             ends.put(openLast.encode(), NO_VALUE);
             openEntries = 0;
         }
@@ -83,6 +85,13 @@ final class Blocks {
                 + (names == openNames ? packedSize(fields + 3L) : nameBytes + packedSize(2L * fields + 4));
         openEntries++;
         openLast = id;
+    }
+
+    private boolean isFull(int addedBytes, Thresholds thresholds) {
+        long maxBytes = thresholds.streamBlockBytes();
+        long maxEntries = thresholds.streamBlockEntries();
+        return (maxEntries > 0 && openEntries >= maxEntries)
+                || (long) openBytes + addedBytes >= (maxBytes == 0 ? MAX_BYTES : Math.min(maxBytes, MAX_BYTES));
     }
 
     /**

@@ -99,7 +99,7 @@ final class Stream {
     /** Appends an entry, whose ID must be greater than {@link #lastId}. */
     void add(StreamId id, List<byte[]> namesAndValues) {
         entries.put(id.encode(), StreamEntry.encode(namesAndValues));
-        blocks.add(id, namesAndValues);
+        blocks.add(id, namesAndValues, stored.thresholds());
         lastId = id;
         entriesAdded++;
         saveMetadata();

@@ -7,9 +7,6 @@ import org.jspecify.annotations.Nullable;
 /** The options that {@code XADD} and {@code XTRIM} accept after the key. */
 final class TrimOptions {
 
-    /** The number of entries that approximate trimming removes at most, unless the client gives a {@code LIMIT}. */
-    private static final long DEFAULT_LIMIT = 100L * Blocks.MAX_ENTRIES;
-
     private static final long ABSENT = -1;
 
     private long maxLength = ABSENT;
@@ -68,13 +65,19 @@ final class TrimOptions {
         }
         long excess = minId != null ? stream.countBefore(minId) : Math.max(0, stream.size() - maxLength);
         if (approximate && limit != 0) {
-            excess = Math.min(excess, limit == ABSENT ? DEFAULT_LIMIT : limit);
+            excess = Math.min(excess, limit == ABSENT ? defaultLimit(in) : limit);
         }
         long removed = stream.trim(excess, approximate, minId);
         if (removed > 0) {
             in.event('t', "xtrim", in.key(1));
         }
         return removed;
+    }
+
+    /** Returns how many entries approximate trimming removes at most without a {@code LIMIT}: 100 full blocks. */
+    private static long defaultLimit(Invocation in) {
+        long blockEntries = in.keyspace().thresholds().streamBlockEntries();
+        return 100 * (blockEntries == 0 ? 100 : Math.min(blockEntries, 10_000));
     }
 
     private boolean hasThreshold() {
