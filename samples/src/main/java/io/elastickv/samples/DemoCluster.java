@@ -96,7 +96,7 @@ final class DemoCluster implements AutoCloseable {
 
         InetSocketAddress address;
         try {
-            address = resources.add(options.secure(builder).start()).address();
+            address = resources.add(options.configure(builder).start()).address();
         } catch (IllegalArgumentException | IllegalStateException e) {
             throw new StartException("node " + settings.name() + ": " + e.getMessage(), e);
         } catch (UncheckedIOException e) {

@@ -123,6 +123,13 @@ final class DemoOptions {
     private @Nullable String password;
 
     @Option(
+            names = "--redis-threads",
+            paramLabel = "N",
+            description = "The number of threads that serve Redis connections. Default: the number of processors, but"
+                    + " at most 4")
+    private @Nullable Integer redisThreads;
+
+    @Option(
             names = "--redis-acl",
             paramLabel = "FILE",
             description = "A file in Redis's ACL format that defines the users of the Redis port.")
@@ -246,8 +253,9 @@ final class DemoOptions {
         return password != null ? password : System.getenv("ELASTICKV_PASSWORD");
     }
 
-    /** Applies the password, ACL and TLS options to a Redis adapter's builder. */
-    RedisAdapter.Builder secure(RedisAdapter.Builder builder) {
+    /** Applies the password, ACL, TLS and thread options to a Redis adapter's builder. */
+    RedisAdapter.Builder configure(RedisAdapter.Builder builder) {
+        Optional.ofNullable(redisThreads).ifPresent(builder::threads);
         Optional.ofNullable(password()).ifPresent(builder::password);
         Optional.ofNullable(aclFile).ifPresent(builder::aclFile);
         Optional.ofNullable(redisCertificates).map(SecurityOptions::tls).ifPresent(builder::tls);

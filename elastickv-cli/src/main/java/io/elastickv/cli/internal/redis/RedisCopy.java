@@ -4,7 +4,6 @@ import static io.elastickv.cli.internal.redis.Link.list;
 import static io.elastickv.cli.internal.redis.Link.text;
 
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.SortedSet;
@@ -120,14 +119,13 @@ public final class RedisCopy {
         try (Link scanner = open(options.from, database)) {
             Scan scan = new Scan(scanner);
             CompletionService<Void> workers = new ExecutorCompletionService<>(threads);
-            List<Future<Void>> running = new ArrayList<>();
             for (int i = 0; i < options.threads; i++) {
-                running.add(workers.submit(() -> copyKeys(database, scan), null));
+                Future<Void> unused = workers.submit(() -> copyKeys(database, scan), null);
             }
-            while (!running.isEmpty()) {
+            for (int running = options.threads; running > 0; ) {
                 Future<Void> ended = workers.poll(1, TimeUnit.SECONDS);
                 if (ended != null) {
-                    running.remove(ended);
+                    running--;
                     ended.get();
                 }
                 listener.progress(database, report.totals());

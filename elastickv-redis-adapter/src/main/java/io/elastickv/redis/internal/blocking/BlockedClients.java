@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * follows. The first attempt that finds no data puts the line back to sleep. Pushing one element therefore causes at
  * most two attempts on a node, regardless of the number of waiting clients.
  *
- * <p>All state is confined to the single thread of the executor.
+ * <p>Only the single thread of the executor changes the state.
  */
 public final class BlockedClients {
 
@@ -57,11 +58,11 @@ public final class BlockedClients {
     private final ScheduledExecutorService executor;
     private final Changes changes;
     private final Map<Long, Waiter> byClient = new HashMap<>();
-    private final Map<WaitLine.Id, WaitLine> lines = new HashMap<>();
+    private final Map<WaitLine.Id, WaitLine> lines = new ConcurrentHashMap<>();
     private final AtomicInteger blocked = new AtomicInteger();
     private final AtomicInteger blockedWithTimeout = new AtomicInteger();
     private long arrivals;
-    private boolean closed;
+    private volatile boolean closed;
 
     /** Creates an instance that keeps its state on {@code executor}, which must have a single thread. */
     public BlockedClients(ScheduledExecutorService executor, Changes changes) {
@@ -81,7 +82,20 @@ public final class BlockedClients {
 
     /** Runs a command, and repeats the command after changes of its keys until it has a reply. */
     public void submit(BlockingRequest request) {
-        execute(() -> admit(new Waiter(request, arrivals++)));
+        if (closed || awakeLineOf(request) != null) {
+            execute(() -> admit(new Waiter(request, arrivals++)));
+            return;
+        }
+        // The calling thread starts the first attempt, so that commands that arrive later cannot overtake the attempt.
+        CompletableFuture<Reply> first = start(() -> request.attempt(null, null));
+        execute(() -> {
+            Waiter waiter = new Waiter(request, arrivals++);
+            byClient.put(request.clientId(), waiter);
+            follow(waiter, null, first);
+            if (closed) {
+                end(waiter, ABANDONED);
+            }
+        });
     }
 
     /** Abandons the waiting command of a client that has closed its side of the connection, if there is one. */
@@ -135,31 +149,44 @@ public final class BlockedClients {
             finish(waiter, ABANDONED);
             return;
         }
+        WaitLine awake = awakeLineOf(request);
+        if (awake != null) {
+            awake.newcomers.add(waiter);
+        } else {
+            attempt(waiter, null);
+        }
+    }
+
+    /** Returns a line that is awake and that the command would join, or null. May be called from any thread. */
+    private @Nullable WaitLine awakeLineOf(BlockingRequest request) {
         for (Bytes key : request.keys()) {
             WaitLine line = lines.get(new WaitLine.Id(key, request.demand()));
             if (line != null && line.isAwake()) {
-                line.newcomers.add(waiter);
-                return;
+                return line;
             }
         }
-        attempt(waiter, null);
+        return null;
     }
 
     /** Runs the command once. {@code woken} is the line whose turn it is, or null for the first attempt. */
     private void attempt(Waiter waiter, @Nullable WaitLine woken) {
+        Bytes wokenBy = woken == null ? null : woken.id.key();
+        follow(waiter, woken, start(() -> waiter.request.attempt(waiter.retryArguments, wokenBy)));
+    }
+
+    /** Marks an attempt as in flight, and handles the attempt's result when it arrives. */
+    private void follow(Waiter waiter, @Nullable WaitLine woken, CompletableFuture<Reply> attempt) {
         waiter.attempting = true;
-        whenDone(
-                () -> waiter.request.attempt(waiter.retryArguments, woken == null ? null : woken.id.key()),
-                (reply, failure) -> {
-                    waiter.attempting = false;
-                    if (failure != null) {
-                        failed(waiter, woken, failure);
-                    } else if (reply instanceof Reply.Blocked empty) {
-                        foundNothing(waiter, woken, empty);
-                    } else {
-                        finish(waiter, Objects.requireNonNull(reply));
-                    }
-                });
+        whenDone(() -> attempt, (reply, failure) -> {
+            waiter.attempting = false;
+            if (failure != null) {
+                failed(waiter, woken, failure);
+            } else if (reply instanceof Reply.Blocked empty) {
+                foundNothing(waiter, woken, empty);
+            } else {
+                finish(waiter, Objects.requireNonNull(reply));
+            }
+        });
     }
 
     private void foundNothing(Waiter waiter, @Nullable WaitLine woken, Reply.Blocked result) {

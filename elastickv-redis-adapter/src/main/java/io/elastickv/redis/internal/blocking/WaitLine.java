@@ -28,7 +28,7 @@ final class WaitLine {
 
     /** The key change or the timer that will wake the line, or null if the line is awake. */
     @Nullable
-    Future<?> wakeUp;
+    volatile Future<?> wakeUp;
 
     /** The number of consecutive failures of the store, which determines the pause before the next attempt. */
     int failures;
