@@ -173,6 +173,8 @@ class QueueIT extends ServicesFixture {
                 .mapToObj(i -> queue.receiveAsync(PATIENCE))
                 .toList();
         waiters.get(1).cancel(false);
+        // This receive returns only after every call that included the cancelled waiter has ended.
+        assertThat(queue.receive(Duration.ZERO)).isEmpty();
         List.of("a", "b", "c").forEach(queue(node, "waiters")::enqueue);
         assertThat(Stream.of(0, 2, 3)
                         .map(i -> waiters.get(i).join().orElseThrow().value()))
