@@ -109,7 +109,8 @@ public final class BlockedClients {
     }
 
     /**
-     * Ends the wait of a client, for {@code CLIENT UNBLOCK}.
+     * Ends the wait of a client, for {@code CLIENT UNBLOCK}. If the client's command has not finished its first
+     * attempt, the result of that attempt decides whether the client counts as waiting.
      *
      * @param error the reply for the client, or null to reply as if the timeout had expired
      * @return a future that tells whether the client was waiting and was ended by this call
@@ -117,13 +118,19 @@ public final class BlockedClients {
     public CompletableFuture<Boolean> unblock(long clientId, @Nullable Reply error) {
         return onExecutor(() -> {
             Waiter waiter = byClient.get(clientId);
-            if (waiter == null || waiter.onTimeout == null || waiter.ending != null) {
-                return CompletableFuture.completedFuture(false);
-            }
-            Reply reply = error != null ? error : waiter.onTimeout;
-            end(waiter, reply);
-            return waiter.outcome.thenApply(reply::equals);
+            return waiter == null
+                    ? CompletableFuture.completedFuture(false)
+                    : waiter.blockedOrEnded.thenCompose(known -> unblock(waiter, error));
         });
+    }
+
+    private CompletableFuture<Boolean> unblock(Waiter waiter, @Nullable Reply error) {
+        if (waiter.onTimeout == null || waiter.ending != null || waiter.outcome.isDone()) {
+            return CompletableFuture.completedFuture(false);
+        }
+        Reply reply = error != null ? error : waiter.onTimeout;
+        end(waiter, reply);
+        return waiter.outcome.thenApply(reply::equals);
     }
 
     /**
@@ -200,6 +207,7 @@ public final class BlockedClients {
             sleep(woken, result.versions()[result.keys().indexOf(woken.id.key())]);
         }
         continueOrEnd(waiter);
+        waiter.blockedOrEnded.complete(null);
     }
 
     private void block(Waiter waiter, Reply.Blocked result) {
@@ -339,6 +347,7 @@ public final class BlockedClients {
         waiter.outcome.complete(reply);
         waiter.lines.forEach(line -> line.waiters.remove(waiter));
         waiter.lines.forEach(this::serve);
+        waiter.blockedOrEnded.complete(null);
     }
 
     /** Starts an operation, and passes its result or its failure to {@code callback} on the executor. */

@@ -18,6 +18,9 @@ final class Waiter {
     /** Completes with the reply that the client received. */
     final CompletableFuture<Reply> outcome = new CompletableFuture<>();
 
+    /** Completes when the command starts to wait, or when the command ends without having waited. */
+    final CompletableFuture<Void> blockedOrEnded = new CompletableFuture<>();
+
     /** The reply for an expired timeout, or null if the command has not blocked yet. */
     @Nullable
     Reply onTimeout;

@@ -120,6 +120,31 @@ class BlockedClientsTest {
     }
 
     @Test
+    void theFirstAttemptStartsBeforeSubmitReturns() {
+        Client client = new Client();
+        clients.submit(client);
+
+        assertThat(attempting).containsExactly(client);
+    }
+
+    @Test
+    void unblockingWaitsForTheResultOfTheFirstAttempt() {
+        Client waiting = submit();
+        Client served = submit();
+        CompletableFuture<Boolean> first = clients.unblock(waiting.id, null);
+        CompletableFuture<Boolean> second = clients.unblock(served.id, null);
+        loop.runPendingTasks();
+
+        endAttempt(nothing(0, 0));
+        endAttempt(Replies.OK);
+
+        assertThat(first).isCompletedWithValue(true);
+        assertThat(waiting.reply).isEqualTo(Replies.NULL_ARRAY);
+        assertThat(second).isCompletedWithValue(false);
+        assertThat(served.reply).isEqualTo(Replies.OK);
+    }
+
+    @Test
     void oneElementCausesTwoAttemptsAmongAThousandClients() {
         List<Client> all = new ArrayList<>();
         for (int i = 0; i < 1000; i++) {
