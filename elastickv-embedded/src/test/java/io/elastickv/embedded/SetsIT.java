@@ -50,6 +50,17 @@ final class SetsIT extends ServicesFixture {
     }
 
     @Test
+    void aListingForgetsASetWhoseKeyWasDeletedDirectly() {
+        DistributedSet<String> deleted = node.set("!deleted", Codecs.utf8());
+        deleted.add("a");
+        node.set("!kept", Codecs.utf8()).add("a");
+        node.store().delete(deleted.storeKey());
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> node.admin().collections(1, Duration.ofSeconds(30)).stream()
+                        .anyMatch(found -> found.name().equals("!kept")));
+    }
+
+    @Test
     void aSortedSetAnswersByRankAndByScore() {
         DistributedSortedSet<String> set = client.sortedSet("shared", Codecs.utf8());
         assertThat(set.addAll(Map.of("a", 1.0, "b", 2.0, "c", 2.0, "d", Double.POSITIVE_INFINITY)))

@@ -2,11 +2,14 @@ package io.elastickv.embedded.internal.client.inventory;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.CollectionInfo;
 import io.elastickv.api.CollectionInfo.Kind;
+import io.elastickv.api.Condition;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
+import io.elastickv.api.VersionedValue;
 import io.elastickv.api.internal.Directory;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.collection.Head;
@@ -85,32 +88,44 @@ final class CollectionListing {
                 return completedFuture(Optional.empty());
             }
             Bytes headKey = listed.get().value();
-            return store.until(deadlineNanos)
-                    .async()
-                    .get(headKey)
-                    .thenCompose(head -> head.isEmpty()
-                            ? completedFuture(Optional.empty())
-                            : measure(
-                                    store.until(deadlineNanos),
-                                    entry,
-                                    headKey,
-                                    head.get().value()));
+            Store inTime = store.until(deadlineNanos);
+            return inTime.async().get(headKey).thenCompose(head -> measure(inTime, entry, headKey, head));
         });
     }
 
     private static CompletableFuture<Optional<CollectionInfo>> measure(
-            Store store, Bytes entry, Bytes headKey, Bytes head) {
+            Store store, Bytes entry, Bytes headKey, Optional<VersionedValue> head) {
         Kind kind = kindOf(entry).orElseThrow();
         String name = Directory.nameOf(entry);
         if (kind == Kind.QUEUE) {
-            return NodeQueues.count(store, name)
-                    .thenApply(
-                            counts -> Optional.of(new CollectionInfo(kind, name, counts.size(), Optional.of(counts))));
+            return head.isEmpty()
+                    ? completedFuture(Optional.empty())
+                    : NodeQueues.count(store, name)
+                            .thenApply(counts ->
+                                    Optional.of(new CollectionInfo(kind, name, counts.size(), Optional.of(counts))));
         }
         ValueType expected = kind == Kind.SET ? ValueType.SET : ValueType.SORTED_SET;
-        return completedFuture(
-                Head.typeOf(headKey, head) == expected
-                        ? Optional.of(new CollectionInfo(kind, name, Head.size(headKey, head), Optional.empty()))
-                        : Optional.empty());
+        if (head.isEmpty() || Head.typeOf(headKey, head.get().value()) != expected) {
+            return removeOutdated(store, entry, headKey, head).thenApply(removed -> Optional.empty());
+        }
+        long size = Head.size(headKey, head.get().value());
+        return completedFuture(Optional.of(new CollectionInfo(kind, name, size, Optional.empty())));
+    }
+
+    /**
+     * Removes the directory entry of a set whose key was deleted or overwritten by a Redis client or through the plain
+     * store API. The entry would otherwise take a place in every later listing. If the removal fails, the next listing
+     * tries again.
+     */
+    private static CompletableFuture<Boolean> removeOutdated(
+            Store store, Bytes entry, Bytes headKey, Optional<VersionedValue> head) {
+        Condition unchanged =
+                head.map(found -> Condition.versionIs(found.version())).orElse(Condition.absent());
+        return store.async()
+                .execute(Batch.builder()
+                        .require(headKey, unchanged)
+                        .delete(entry)
+                        .build())
+                .handle((result, failure) -> failure == null);
     }
 }
