@@ -1,6 +1,8 @@
 package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.Transaction;
 import io.elastickv.api.internal.collection.ValueType;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
@@ -15,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class KeyCommands {
 
     private static final int FAN_OUT = 64;
+    private static final long MAX_ATOMIC_KEY_BYTES = 1 << 20;
 
     void define(CommandTable table) {
         several(table, "del", "write", "keyspace write", "RM delete")
@@ -127,12 +130,36 @@ final class KeyCommands {
         for (int i = 1; i < call.size(); i++) {
             keys.add(call.key(i));
         }
-        call.reply(call.store().deleteAll(keys), Reply::integer);
+        int slot = KeySlot.of(call.raw(1));
+        if (fitsTransaction(call) && keys.stream().anyMatch(key -> KeySlot.of(key) != slot)) {
+            call.runAtLeader(); // A plain deletion is atomic only within one slot.
+        } else {
+            call.reply(call.store().deleteAll(keys), Reply::integer);
+        }
+    }
+
+    /**
+     * Returns whether a command whose arguments are all keys can run as one transaction. A larger command treats each
+     * key independently instead of failing.
+     */
+    private static boolean fitsTransaction(Call call) {
+        if (call.size() - 1 > Transaction.MAX_KEYS || !call.runner().supportsCollections()) {
+            return false;
+        }
+        long bytes = 0;
+        for (int i = 1; i < call.size(); i++) {
+            bytes += call.raw(i).length;
+        }
+        return bytes <= MAX_ATOMIC_KEY_BYTES;
     }
 
     /** Replies with the number of given keys that exist. A key that is given twice is counted twice. */
     private void countExisting(Call call) {
-        call.reply(countExisting(call, 1, 0), Reply::integer);
+        if (call.size() > 2 && fitsTransaction(call)) {
+            call.runAtLeader(); // Separate reads would see the keys at different moments.
+        } else {
+            call.reply(countExisting(call, 1, 0), Reply::integer);
+        }
     }
 
     private CompletableFuture<Long> countExisting(Call call, int from, long before) {

@@ -219,7 +219,7 @@ final class StringCommands {
 
     /**
      * Reads the keys of {@code MGET} with plain reads. If the store could not read all keys at the same moment, a
-     * second read confirms that no key has changed. Only if a key has changed does the command need a transaction.
+     * second read confirms that no key has changed. The command needs a transaction if a key has changed or is absent.
      */
     private static void mGetDirectly(Call call) {
         List<Bytes> keys = new ArrayList<>(call.size() - 1);
@@ -234,6 +234,10 @@ final class StringCommands {
                     || reply.weight() > Transaction.MAX_BYTES
                     || !call.runner().supportsCollections()) {
                 return CompletableFuture.completedFuture(reply);
+            }
+            if (first.values().size() < distinct.size()) {
+                // An absent key has no version, so a second read would miss that the key existed in between.
+                return call.attempt(call.arguments(), null);
             }
             return call.store()
                     .getAll(distinct)
