@@ -68,6 +68,11 @@ public final class KeyspaceEvents {
         return enabled && has('x');
     }
 
+    /** Returns whether the creation of a key is published. */
+    public boolean reportsNewKeys() {
+        return enabled && has('n');
+    }
+
     /** Returns the messages that announce an event. The list is empty if the event's class is not selected. */
     public List<Message> messages(char eventClass, String event, Bytes storeKey) {
         if (!enabled || !has(eventClass)) {

@@ -2,6 +2,7 @@ package io.elastickv.api.internal.collection;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Expiry;
+import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeyInfo;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Transaction;
@@ -19,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * not be changed after its key has been deleted, overwritten or renamed.
  */
 public final class Keyspace {
+    /** The memory that a transaction needs to remember a page, in addition to the page's contents. */
+    private static final int PAGE_OVERHEAD_BYTES = 400;
 
     /** The cached state of one key. If the state is loaded and has neither a string nor a collection, no key exists. */
     private static final class State {
@@ -49,6 +52,7 @@ public final class Keyspace {
     private final Thresholds thresholds;
     private final Map<Bytes, State> states = new LinkedHashMap<>();
     private long changeCount;
+    private long pageBytes;
 
     /**
      * Creates a view of a transaction.
@@ -77,6 +81,17 @@ public final class Keyspace {
 
     void countChange() {
         changeCount++;
+    }
+
+    /** Records that a page has been read, and fails if the cached pages take too much of the heap. */
+    void countPage(int bytes) {
+        pageBytes += bytes + PAGE_OVERHEAD_BYTES;
+        if (pageBytes > HeapLimits.PAGE_BYTES) {
+            throw new InvalidRequestException(
+                    InvalidRequestException.Reason.INVALID_ARGUMENT,
+                    "the call reads more than " + HeapLimits.PAGE_BYTES + " bytes of collections, which is the limit"
+                            + " for this node's heap; work on fewer elements at a time, or increase the heap (-Xmx)");
+        }
     }
 
     long randomId() {

@@ -104,6 +104,9 @@ final class Pages {
     }
 
     private Page loaded(long number, Bytes key, @Nullable Bytes value) {
+        if (value != null) {
+            keyspace.countPage(value.length());
+        }
         Page page = new Page();
         page.key = key;
         page.node = value == null ? null : UnsafeBytes.array(value);

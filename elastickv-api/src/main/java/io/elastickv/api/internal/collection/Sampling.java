@@ -17,14 +17,23 @@ final class Sampling {
 
     /** Returns up to {@code count} distinct elements. If there are no more elements, they keep their order. */
     static <T> List<T> fromAll(Iterator<T> elements, long count, RandomGenerator random) {
-        List<T> all = new ArrayList<>();
-        elements.forEachRemaining(all::add);
-        if (count >= all.size()) {
-            return all;
+        // Reservoir sampling keeps only the sample in memory, however many elements there are.
+        List<T> sample = new ArrayList<>();
+        long seen = 0;
+        while (elements.hasNext()) {
+            T element = elements.next();
+            if (++seen <= count) {
+                sample.add(element);
+                continue;
+            }
+            long replaced = random.nextLong(seen);
+            if (replaced < count) {
+                sample.set((int) replaced, element);
+            }
         }
-        for (int i = 0; i < count; i++) {
-            Collections.swap(all, i, i + random.nextInt(all.size() - i));
+        for (int i = 0; seen > count && i < sample.size(); i++) {
+            Collections.swap(sample, i, i + random.nextInt(sample.size() - i));
         }
-        return all.subList(0, (int) count);
+        return sample;
     }
 }

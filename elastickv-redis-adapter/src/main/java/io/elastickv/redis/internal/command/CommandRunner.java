@@ -45,7 +45,7 @@ public final class CommandRunner {
     private static final Bytes DECLINED = Bytes.empty();
 
     /** The groups of commands that store nothing but strings, and therefore work before cluster version 3. */
-    private static final Set<String> STRING_GROUPS = Set.of("string", "generic", "bitmap");
+    static final Set<String> STRING_GROUPS = Set.of("string", "generic", "bitmap");
 
     /** The text that the store puts before the message of a limit that a function has exceeded. */
     private static final String THROWN =

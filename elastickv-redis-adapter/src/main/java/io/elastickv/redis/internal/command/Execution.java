@@ -9,6 +9,7 @@ import io.elastickv.api.KeyInfo;
 import io.elastickv.api.Limits;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.api.internal.collection.Keyspace;
 import io.elastickv.api.internal.collection.WrongTypeException;
 import io.elastickv.redis.internal.acl.Rules;
@@ -44,6 +45,9 @@ final class Execution {
     /** The maximum total size of the strings that the commands may copy. The limit keeps a pass to about one second. */
     private static final long MAX_COPIED_BYTES = 1L << 30;
 
+    /** A reply of at most this size needs no more memory than the command that caused the reply. */
+    private static final long SMALL_REPLY_BYTES = 64;
+
     static final String TOO_LARGE = "ERR transaction too large: replies of more than " + Reply.MAX_BYTES
             + " bytes, or parts of values changed too often: not applied";
 
@@ -62,6 +66,7 @@ final class Execution {
     private final Transaction transaction;
     private final List<Bytes> declaredKeys;
     private final InstantSource clock;
+    private final boolean notifiesOfNewKeys;
     private final long startNanos = System.nanoTime();
     private final long seed = ThreadLocalRandom.current().nextLong();
 
@@ -78,6 +83,9 @@ final class Execution {
 
     /** The keys to which a command has given an absolute expiry time, which may have passed already. */
     private final Set<Bytes> expiring = new HashSet<>();
+
+    /** The keys that did not exist when a command named them. Empty unless {@link #notifiesOfNewKeys} is true. */
+    private final Set<Bytes> absent = new HashSet<>();
 
     /** Identifies the next command: the index of the step in the upper half, and a count of its commands below. */
     private long position;
@@ -105,6 +113,8 @@ final class Execution {
         this.transaction = transaction;
         this.declaredKeys = declaredKeys;
         this.clock = clock;
+        Messaging messaging = table.messaging();
+        this.notifiesOfNewKeys = messaging != null && messaging.notifiesOfNewKeys();
         this.keyspace = newKeyspace();
     }
 
@@ -135,6 +145,7 @@ final class Execution {
                 wrote = false;
                 grew = false;
                 expiring.clear();
+                absent.clear();
                 stringsInMemory.clear();
                 readBytes = 0;
                 copiedBytes = 0;
@@ -159,12 +170,21 @@ final class Execution {
     private Reply pass() {
         List<Reply> replies = new ArrayList<>(request.steps().size());
         long replyBytes = 0;
+        long collectionReplyBytes = 0;
         for (Request.Step step : request.steps()) {
+            if (collectionReplyBytes > HeapLimits.RESULT_BYTES) {
+                throw new Abort("ERR transaction too large: replies of more than " + HeapLimits.RESULT_BYTES
+                        + " bytes from collections: not applied; ask for fewer elements");
+            }
             position = (long) replies.size() << Integer.SIZE;
             CommandSpec spec = table.resolve(step.arguments());
             DataCommand code = Objects.requireNonNull(spec.dataCommand());
             Reply reply = run(spec, code, new Invocation(this, step.arguments(), step.database(), step.resp3(), null));
-            replyBytes += reply.weight();
+            long weight = reply.weight();
+            replyBytes += weight;
+            if (weight > SMALL_REPLY_BYTES && !CommandRunner.STRING_GROUPS.contains(spec.group())) {
+                collectionReplyBytes += weight;
+            }
             if (replyBytes > Reply.MAX_BYTES) {
                 throw new Abort(
                         request.mayBlock()
@@ -274,7 +294,18 @@ final class Execution {
                         - info.timeToLive().get().toMillis();
     }
 
+    /** Records that a command uses a key, so that {@link #event} can tell whether the command has created the key. */
+    void noteIfAbsent(Bytes key) {
+        if (notifiesOfNewKeys && !keyspace.exists(key)) {
+            absent.add(key);
+        }
+    }
+
+    /** Reports an event. The first event of a key that a command has created is preceded by the event {@code new}. */
     void event(char eventClass, String event, Bytes storeKey) {
+        if (absent.remove(storeKey) && keyspace.exists(storeKey)) {
+            event('n', "new", storeKey);
+        }
         if (table.messaging() != null && outbox().event(eventClass, event, storeKey)) {
             messages++;
         }

@@ -47,6 +47,7 @@ public final class Invocation extends Arguments {
     public Bytes storeKey(int inDatabase, byte[] name) {
         Bytes key = Databases.storeKey(inDatabase, name);
         execution.removeIfExpired(key);
+        execution.noteIfAbsent(key);
         return key;
     }
 

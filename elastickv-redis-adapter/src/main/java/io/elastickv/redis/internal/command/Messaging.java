@@ -27,4 +27,7 @@ public interface Messaging {
      * because only a {@link DataCommand} reports events. This method is called on event loops and must be fast.
      */
     boolean notifies();
+
+    /** Returns whether the notification {@code new} is enabled, which reports that a command has created a key. */
+    boolean notifiesOfNewKeys();
 }

@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.data;
 
+import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.redis.internal.command.CommandException;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
@@ -17,7 +18,7 @@ public final class ReplyBudget {
 
     /** Refuses a reply of {@code items} elements before any element is read, if so many elements cannot fit. */
     public static void checkCount(long items) {
-        if (items > Reply.MAX_BYTES / MIN_ITEM_BYTES) {
+        if (items > HeapLimits.RESULT_BYTES / MIN_ITEM_BYTES) {
             throw tooLarge();
         }
     }
@@ -28,11 +29,21 @@ public final class ReplyBudget {
      * @throws CommandException if the reply has become too large
      */
     public Reply charge(Reply part) {
-        bytes += part.weight();
-        if (bytes > Reply.MAX_BYTES) {
+        add(part.weight());
+        return part;
+    }
+
+    /** Counts a member that a command holds in memory together with a score while it computes its result. */
+    void chargeScored(byte[] member) {
+        add(2 * MIN_ITEM_BYTES + member.length);
+    }
+
+    /** The first part is always accepted, so that every stored element can be read on its own. */
+    private void add(long weight) {
+        if (bytes > 0 && bytes + weight > HeapLimits.RESULT_BYTES) {
             throw tooLarge();
         }
-        return part;
+        bytes += weight;
     }
 
     /** Returns a bulk string reply that is counted as in {@link #charge}. */
@@ -50,7 +61,7 @@ public final class ReplyBudget {
     }
 
     private static CommandException tooLarge() {
-        return new CommandException("ERR reply of more than " + Reply.MAX_BYTES
+        return new CommandException("ERR reply of more than " + HeapLimits.RESULT_BYTES
                 + " bytes: ask for fewer elements, or read the collection in parts");
     }
 }

@@ -103,7 +103,11 @@ final class SortedSetAlgebra {
         if (operation == Operation.UNION) {
             command.unite(members::add);
         } else {
-            command.filterFirst(operation == Operation.INTERSECTION, members::add);
+            ReplyBudget budget = new ReplyBudget();
+            command.filterFirst(operation == Operation.INTERSECTION, next -> {
+                budget.chargeScored(next.member());
+                members.add(next);
+            });
         }
         members.sort(ORDER);
         return output == Output.STORE
@@ -156,10 +160,15 @@ final class SortedSetAlgebra {
 
     private void unite(Consumer<Scored> result) {
         Map<Bytes, Double> totals = new HashMap<>();
+        ReplyBudget budget = new ReplyBudget();
         for (SortedSetOperand input : inputs) {
-            input.members()
-                    .forEachRemaining(next -> totals.merge(
-                            UnsafeBytes.wrap(next.member()), zeroIfNaN(input.weight * next.score()), aggregate::apply));
+            input.members().forEachRemaining(next -> {
+                Bytes member = UnsafeBytes.wrap(next.member());
+                if (!totals.containsKey(member)) {
+                    budget.chargeScored(next.member());
+                }
+                totals.merge(member, zeroIfNaN(input.weight * next.score()), aggregate::apply);
+            });
         }
         totals.forEach((member, score) -> result.accept(new Scored(UnsafeBytes.array(member), score)));
     }

@@ -140,8 +140,11 @@ final class SortedSetRanges {
         List<Scored> members = new ArrayList<>();
         if (source != null) {
             IndexRange range = query.positions().apply(source);
+            ReplyBudget budget = new ReplyBudget();
             for (Iterator<Scored> rest = source.from(range.from(), false); members.size() < range.length(); ) {
-                members.add(rest.next());
+                Scored next = rest.next();
+                budget.chargeScored(next.member());
+                members.add(next);
             }
         }
         return SortedSetResults.store(in, members, "zrangestore");

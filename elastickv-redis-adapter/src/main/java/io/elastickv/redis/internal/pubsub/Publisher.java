@@ -70,6 +70,11 @@ final class Publisher implements Messaging {
     }
 
     @Override
+    public boolean notifiesOfNewKeys() {
+        return bus.keyspaceEvents().reportsNewKeys();
+    }
+
+    @Override
     public Outbox open(Transaction transaction) {
         return new TransactionOutbox(transaction);
     }

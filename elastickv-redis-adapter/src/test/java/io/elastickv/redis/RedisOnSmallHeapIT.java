@@ -1,0 +1,73 @@
+package io.elastickv.redis;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests that commands on large collections fail with an error instead of exhausting a heap of 128 MB. */
+@Timeout(300)
+class RedisOnSmallHeapIT {
+
+    private static final String PORT = "Redis port: ";
+
+    /** Runs a node, prints the port of its adapter, and exits when standard input is closed. */
+    static final class Server {
+        private Server() {}
+
+        public static void main(String[] arguments) throws IOException {
+            System.out.println(PORT + SharedNode.adapter().address().getPort());
+            System.in.readAllBytes();
+            System.exit(0);
+        }
+    }
+
+    @Test
+    void largeResultsAreRefused() throws Exception {
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        Process server = new ProcessBuilder(
+                        List.of(java, "-Xmx128m", "-cp", System.getProperty("java.class.path"), Server.class.getName()))
+                .redirectErrorStream(true)
+                .start();
+        try (RawClient client = new RawClient(awaitPort(server))) {
+            client.command("SADD", "set", "m");
+            assertThat(client.inline("SRANDMEMBER set -1000000")).startsWith("-ERR reply of more than");
+
+            String megabyte = "x".repeat(1 << 20);
+            for (int i = 1; i <= 33; i++) {
+                assertThat(client.command("RPUSH", "list", megabyte)).isEqualTo(":" + i + "\r\n");
+            }
+            assertThat(client.inline("LRANGE list 0 -1")).startsWith("-ERR reply of more than");
+            assertThat(client.inline("LPOS list absent")).startsWith("-ERR the call reads more than");
+            client.inline("MULTI");
+            for (int i = 0; i < 60; i++) {
+                client.inline("LINDEX list 0");
+            }
+            assertThat(client.inline("EXEC")).startsWith("-ERR transaction too large");
+            assertThat(client.inline("LRANGE list 0 1")).startsWith("*2\r\n");
+            assertThat(client.inline("DEL list")).isEqualTo(":1\r\n");
+        } finally {
+            server.getOutputStream().close();
+            if (!server.waitFor(30, TimeUnit.SECONDS)) {
+                server.destroyForcibly();
+            }
+        }
+    }
+
+    /** Returns the port that the server prints, and keeps reading the output so that the server never blocks. */
+    private static int awaitPort(Process server) {
+        BufferedReader output = server.inputReader(UTF_8);
+        String line =
+                output.lines().filter(next -> next.startsWith(PORT)).findFirst().orElseThrow();
+        Thread drain = new Thread(() -> output.lines().forEach(System.out::println));
+        drain.setDaemon(true);
+        drain.start();
+        return Integer.parseInt(line.substring(PORT.length()));
+    }
+}
