@@ -149,6 +149,7 @@
                                 <include>io/elastickv/embedded/HeapStoreIT.java</include>
                                 <include>io/elastickv/embedded/LinearizabilityIT.java</include>
                                 <include>io/elastickv/embedded/LockOutageIT.java</include>
+                                <include>io/elastickv/embedded/QueueIT.java</include>
                                 <include>io/elastickv/embedded/ReplicationSafetyIT.java</include>
                                 <include>io/elastickv/embedded/ServicesChaosIT.java</include>
                                 <include>io/elastickv/embedded/SnapshotSafetyIT.java</include>
