@@ -88,11 +88,4 @@ class RedisEncodingsTest {
         assertThat(run("MEMORY USAGE text SAMPLES")).startsWith("-ERR syntax");
         assertThat(run("MEMORY DOCTOR")).startsWith("-ERR only MEMORY USAGE");
     }
-
-    @Test
-    void aLexicographicRangeWorksIfTheScoresAgreeWithTheMembers() throws IOException {
-        run("ZADD zset 10 ant 20 bee 30 cat 40 dog");
-
-        assertThat(run("ZRANGEBYLEX zset (ant [cat")).isEqualTo("*2\r\n$3\r\nbee\r\n$3\r\ncat\r\n");
-    }
 }

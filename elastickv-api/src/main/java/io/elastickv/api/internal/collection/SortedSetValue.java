@@ -114,27 +114,10 @@ public final class SortedSetValue {
 
     /**
      * Returns the number of members whose bytes are less than the given bytes, plus an equal member if {@code after} is
-     * true. The result is meaningful only if the order of the members' bytes agrees with the order of the set, for
-     * example because all members have the same score.
+     * true. The result is meaningful only if all members have the same score.
      */
     public long rankOfMember(byte[] member, boolean after) {
-        if (size() == 0) {
-            return 0;
-        }
-        double lowest = at(0).score();
-        if (lowest == at(size() - 1).score()) {
-            return rankOf(lowest, member, after);
-        }
-        long low = 0;
-        for (long high = size(); low < high; ) {
-            long middle = (low + high) >>> 1;
-            if (Arrays.compareUnsigned(at(middle).member(), member) < (after ? 1 : 0)) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
-        return low;
+        return size() == 0 ? 0 : rankOf(at(0).score(), member, after);
     }
 
     /**
