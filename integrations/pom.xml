@@ -25,6 +25,7 @@
         <module>elastickv-junit</module>
         <module>elastickv-lua</module>
         <module>elastickv-micrometer</module>
+        <module>elastickv-redis-libraries</module>
         <module>elastickv-shedlock</module>
         <module>elastickv-spring-boot-starter</module>
         <module>elastickv-spring-boot-test</module>

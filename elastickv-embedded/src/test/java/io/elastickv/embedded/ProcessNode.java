@@ -42,6 +42,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code checkpointBytes}, which makes checkpoints frequent and log files small;
  *   <li>{@code crashes}, which enables the commands of {@link ProcessCrashes};
  *   <li>{@code functions}, which registers the functions that the workloads of {@link ServicesChaosIT} call;
+ *   <li>{@code extension}, which names a class that implements {@link Extension};
  *   <li>{@code members}, which names the founding members for the {@link TestEngine} under test.
  * </ul>
  *
@@ -81,8 +82,14 @@ public final class ProcessNode {
         this.crashes = crashes;
     }
 
+    /** Adds a service from another module, such as a Redis adapter, to the node's process. */
+    interface Extension {
+        /** Starts the service, which runs until the process ends. */
+        void start(ElastickvNode node, Map<String, String> settings);
+    }
+
     /** Runs the node. */
-    public static void main(String[] args) throws IOException {
+    public static void main(String[] args) throws IOException, ReflectiveOperationException {
         Map<String, String> settings = new HashMap<>();
         for (String arg : args) {
             int equals = arg.indexOf('=');
@@ -114,6 +121,13 @@ public final class ProcessNode {
             if (settings.containsKey("functions")) {
                 CounterWorkload.register(node);
                 TransactionFunctionWorkload.register(node);
+            }
+            if (settings.containsKey("extension")) {
+                Class.forName(settings.get("extension"))
+                        .asSubclass(Extension.class)
+                        .getDeclaredConstructor()
+                        .newInstance()
+                        .start(node, settings);
             }
             ProcessNode process = new ProcessNode(node, settings, crashes);
             process.tellServing(beganNanos);
