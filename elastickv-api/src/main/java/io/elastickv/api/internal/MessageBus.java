@@ -60,6 +60,12 @@ public interface MessageBus {
         return Wrapper.unwrap(node) instanceof Provider provider ? Optional.of(provider.messages()) : Optional.empty();
     }
 
+    /** Returns whether the cluster version that messages need is active, as far as this node knows. */
+    boolean isAvailable();
+
+    /** Returns the common limit for the messages that wait for this node's subscribers. */
+    Backlog backlog();
+
     /** Publishes messages with one commit, in the order of the list. All channels must be in the same slot. */
     CompletableFuture<@Nullable Void> publish(List<Message> messages, Duration timeout);
 

@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.pubsub;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.Backlog;
 import io.elastickv.api.internal.Message;
 import io.elastickv.api.internal.MessageBus;
 import io.elastickv.api.internal.MessageBus.Scope;
@@ -25,7 +26,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +43,6 @@ public final class Subscriber {
     public static final long MAX_WAITING_BYTES = 32 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(Subscriber.class);
-    private static final int MESSAGE_OVERHEAD_BYTES = 160;
     private static final Reply MESSAGE = Reply.bulk("message");
     private static final Reply PATTERN_MESSAGE = Reply.bulk("pmessage");
     private static final Reply SHARD_MESSAGE = Reply.bulk("smessage");
@@ -85,6 +84,10 @@ public final class Subscriber {
             if (!entries.contains(this)) {
                 return CompletableFuture.completedFuture(true);
             }
+            if (account == null) {
+                account = bus.backlog()
+                        .open(MAX_WAITING_BYTES, () -> disconnect("too many messages were waiting for the client"));
+            }
             Glob glob = scope == Scope.PATTERN ? Glob.of(UnsafeBytes.array(name), false) : null;
             subscription = bus.subscribe(
                     scope,
@@ -118,17 +121,15 @@ public final class Subscriber {
 
         @Override
         public void message(Message message) {
-            if (waitingBytes.addAndGet(weight(message)) > MAX_WAITING_BYTES) {
-                disconnect("more than " + MAX_WAITING_BYTES
-                        + " bytes of messages were waiting for the client to read them");
-            } else if (!disconnecting.get()) {
-                inbox.add(new Delivery(this, message));
-                if (sendScheduled.compareAndSet(false, true)) {
-                    connection.execute(() -> {
-                        sendScheduled.set(false);
-                        sendMessages();
-                    });
-                }
+            Objects.requireNonNull(account).add(message);
+            inbox.add(new Delivery(this, message));
+            if (disconnecting.get()) {
+                dropInbox();
+            } else if (sendScheduled.compareAndSet(false, true)) {
+                connection.execute(() -> {
+                    sendScheduled.set(false);
+                    sendMessages();
+                });
             }
         }
 
@@ -148,12 +149,14 @@ public final class Subscriber {
     private final Set<Entry> entries = new LinkedHashSet<>();
 
     private final Queue<Delivery> inbox = new ConcurrentLinkedQueue<>();
-    private final AtomicLong waitingBytes = new AtomicLong();
     private final AtomicBoolean sendScheduled = new AtomicBoolean();
     private final AtomicBoolean disconnecting = new AtomicBoolean();
 
     /** The total number of subscriptions in {@link #byName}. */
     private final AtomicInteger size = new AtomicInteger();
+
+    /** Counts the waiting messages. Null until the first subscription is registered. */
+    private volatile Backlog.@Nullable Account account;
 
     /** Creates the subscriber of a client, which has no subscriptions yet. */
     public Subscriber(ClientState client, Connection connection) {
@@ -234,8 +237,11 @@ public final class Subscriber {
         if (inbox.isEmpty()) {
             return;
         }
-        while (!inbox.isEmpty() && connection.writable()) {
-            Delivery delivery = inbox.remove();
+        while (connection.writable()) {
+            Delivery delivery = inbox.poll();
+            if (delivery == null) {
+                break;
+            }
             if (delivery.entry.confirmed) {
                 send(delivery);
             } else {
@@ -247,8 +253,8 @@ public final class Subscriber {
 
     private void send(Delivery delivery) {
         Entry entry = delivery.entry;
-        waitingBytes.addAndGet(-weight(delivery.message));
-        if (entries.contains(entry)) {
+        Objects.requireNonNull(account).remove(delivery.message);
+        if (entries.contains(entry) && !disconnecting.get()) {
             Reply channel = Reply.bulk(UnsafeBytes.array(delivery.message.channel()));
             Reply payload = Reply.bulk(UnsafeBytes.array(delivery.message.payload()));
             List<Reply> items = entry.scope == Scope.PATTERN
@@ -258,8 +264,11 @@ public final class Subscriber {
         }
     }
 
-    private static long weight(Message message) {
-        return MESSAGE_OVERHEAD_BYTES + (long) message.size();
+    /** Drops the messages of a client that is being disconnected. May be called from any thread. */
+    private void dropInbox() {
+        for (Delivery delivery = inbox.poll(); delivery != null; delivery = inbox.poll()) {
+            Objects.requireNonNull(account).remove(delivery.message);
+        }
     }
 
     /** Disconnects the client if its user may no longer use one of the subscriptions. May be called from any thread. */
@@ -281,6 +290,7 @@ public final class Subscriber {
                     "The connection of Redis subscriber {} was closed because {}. The client must subscribe again.",
                     client.remoteAddress(),
                     reason);
+            dropInbox();
             connection.execute(client::kill);
         }
     }
@@ -296,6 +306,6 @@ public final class Subscriber {
     public void close() {
         disconnecting.set(true);
         List.copyOf(entries).forEach(Entry::end);
-        inbox.clear();
+        dropInbox();
     }
 }

@@ -97,7 +97,17 @@ final class EventSetting {
                 .thenCompose(active -> store.async().get(key()))
                 .thenCompose(found -> found.map(entry -> adopt(new PeerRequest.Setting(
                                 entry.version(), entry.value().toUtf8())))
-                        .orElse(completedFuture(false)));
+                        .orElseGet(this::restore));
+    }
+
+    /** Stores the setting again if {@code store.clear()} has deleted it, because a restarted node would not find it. */
+    private CompletableFuture<Boolean> restore() {
+        KeyspaceEvents events = current;
+        return events.enabled()
+                ? store.async()
+                        .putIfAbsent(key(), Bytes.utf8(events.toString()))
+                        .thenCompose(result -> read())
+                : completedFuture(false);
     }
 
     private void untilDone(Supplier<CompletableFuture<Boolean>> attempt, Runnable then) {

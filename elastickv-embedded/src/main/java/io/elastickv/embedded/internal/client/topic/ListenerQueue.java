@@ -1,8 +1,10 @@
 package io.elastickv.embedded.internal.client.topic;
 
+import io.elastickv.api.internal.Backlog;
 import io.elastickv.api.internal.Message;
 import io.elastickv.api.internal.MessageBus;
 import java.util.ArrayDeque;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -22,46 +24,65 @@ final class ListenerQueue implements MessageBus.Receiver {
     /** The number of callbacks after which the queue lets the executor run the tasks of other subscribers. */
     private static final int CALLS_PER_TASK = 64;
 
-    private record Callback(Runnable action, int bytes) {}
-
     private final Executor executor;
     private final Consumer<Message> listener;
     private final Consumer<? super Throwable> onError;
     private final Runnable onGap;
-    private final Queue<Callback> waiting = new ArrayDeque<>();
-    private long bytes;
+    private final Backlog.Account account;
+
+    /** The waiting messages. An empty element stands for a gap. */
+    private final Queue<Optional<Message>> waiting = new ArrayDeque<>();
+
+    private boolean endsWithGap;
     private boolean running;
     private boolean closed;
 
-    ListenerQueue(Executor executor, Consumer<Message> listener, Consumer<? super Throwable> onError, Runnable onGap) {
+    ListenerQueue(
+            Backlog backlog,
+            Executor executor,
+            Consumer<Message> listener,
+            Consumer<? super Throwable> onError,
+            Runnable onGap) {
         this.executor = executor;
         this.listener = listener;
         this.onError = onError;
         this.onGap = onGap;
+        this.account = backlog.open(MAX_BYTES, this::overflow);
     }
 
     @Override
     public void message(Message message) {
-        add(new Callback(() -> listener.accept(message), Subscriptions.MESSAGE_OVERHEAD_BYTES + message.size()));
+        account.add(message);
+        add(Optional.of(message));
     }
 
     @Override
     public void gap() {
-        add(new Callback(onGap, Subscriptions.MESSAGE_OVERHEAD_BYTES));
+        add(Optional.empty());
     }
 
-    private void add(Callback callback) {
+    private void overflow() {
+        if (dropWaiting()) {
+            gap();
+        }
+    }
+
+    /** Empties the queue, and returns whether the queue had any element. */
+    private synchronized boolean dropWaiting() {
+        boolean any = !waiting.isEmpty();
+        waiting.forEach(element -> element.ifPresent(account::remove));
+        waiting.clear();
+        return any;
+    }
+
+    private void add(Optional<Message> element) {
         synchronized (this) {
-            if (closed) {
+            if (closed || (element.isEmpty() && endsWithGap && !waiting.isEmpty())) {
+                element.ifPresent(account::remove);
                 return;
             }
-            if (bytes + callback.bytes > MAX_BYTES) {
-                waiting.clear();
-                waiting.add(new Callback(onGap, 0));
-                bytes = 0;
-            }
-            waiting.add(callback);
-            bytes += callback.bytes;
+            waiting.add(element);
+            endsWithGap = element.isEmpty();
             if (running) {
                 return;
             }
@@ -70,21 +91,25 @@ final class ListenerQueue implements MessageBus.Receiver {
         executor.execute(this::run);
     }
 
-    private synchronized @Nullable Callback next() {
-        Callback callback = waiting.poll();
-        running = callback != null;
-        bytes -= callback == null ? 0 : callback.bytes;
-        return callback;
+    /** Removes the first element and returns its callback, or returns null if the queue is empty. */
+    private synchronized @Nullable Runnable next() {
+        running = !waiting.isEmpty();
+        if (!running) {
+            return null;
+        }
+        Optional<Message> element = waiting.remove();
+        element.ifPresent(account::remove);
+        return () -> element.ifPresentOrElse(listener, onGap);
     }
 
     private void run() {
         for (int i = 0; i < CALLS_PER_TASK; i++) {
-            Callback callback = next();
+            Runnable callback = next();
             if (callback == null) {
                 return;
             }
             try {
-                callback.action.run();
+                callback.run();
             } catch (Throwable failure) { // Listeners written in other JVM languages can throw checked exceptions.
                 report(failure);
             }
@@ -105,7 +130,6 @@ final class ListenerQueue implements MessageBus.Receiver {
     /** Drops the waiting messages. A callback that is in progress may finish. */
     synchronized void close() {
         closed = true;
-        waiting.clear();
-        bytes = 0;
+        dropWaiting();
     }
 }

@@ -42,6 +42,9 @@ final class MessageStream {
     /** Completes when the watch has started. Null while the watch is neither running nor starting. */
     private @Nullable CompletableFuture<Boolean> started;
 
+    /** The progress of the watch, or null while the watch is not running. */
+    private volatile @Nullable FetchProgress progress;
+
     MessageStream(
             Store store, ChangePolls polls, Executor executor, Subscriptions subscriptions, EventSetting setting) {
         this.store = store;
@@ -59,6 +62,14 @@ final class MessageStream {
         return ensureStarted(caller).thenCompose(running -> read(caller, slots));
     }
 
+    /** Returns a future that completes when this node has fetched a message, does not need it, or is far behind. */
+    CompletableFuture<Boolean> awaitFetched(PeerRequest.Fetched message) {
+        FetchProgress running = progress;
+        return running == null || subscriptions.isEmpty()
+                ? CompletableFuture.completedFuture(true)
+                : running.await(message);
+    }
+
     private CompletableFuture<WatchPosition> read(Store caller, SlotRange slots) {
         return WatchPosition.read(polls, caller, PREFIX.toByteArray(), slots);
     }
@@ -73,6 +84,8 @@ final class MessageStream {
     }
 
     private boolean listenFrom(WatchPosition position) {
+        FetchProgress fetched = new FetchProgress(store, position);
+        progress = fetched;
         Watch.Registration registration = new KeyWatch<>(polls, store, PREFIX, false, Decoder.INVALIDATIONS)
                 .on(executor)
                 .from(position.cursor())
@@ -80,7 +93,7 @@ final class MessageStream {
                     LOG.error("A message could not be read. All subscribers are notified of a gap.", failure);
                     subscriptions.gap();
                 })
-                .listen(new Reader()::read);
+                .listen(new Reader(fetched)::read);
         store.after(CHECK_NANOS, () -> check(registration));
         return true;
     }
@@ -89,7 +102,9 @@ final class MessageStream {
         if (subscriptions.isEmpty() || store.hasEnded()) {
             registration.close();
             started = null;
+            progress = null;
         } else {
+            setting.refresh();
             Futures.ignore(setting.requestExpirations(store), "renewing the request for expiry notifications");
             store.after(CHECK_NANOS, () -> check(registration));
         }
@@ -97,12 +112,18 @@ final class MessageStream {
 
     /** Converts the events of one watch to messages and gaps. */
     private final class Reader {
+        private final FetchProgress fetched;
         private boolean reset;
+
+        Reader(FetchProgress fetched) {
+            this.fetched = fetched;
+        }
 
         void read(Change<Bytes, Bytes> change) {
             // A watch chooses its new position only after the RESET event. The gap is reported with the following
             // event, so that subscriptions that began in between are notified too.
             if (reset) {
+                setting.refresh(); // Clearing the store resets the watch, and also deletes the stored setting.
                 subscriptions.gap();
             }
             reset = change.kind() == Change.Kind.RESET;
@@ -116,6 +137,7 @@ final class MessageStream {
                 } else {
                     subscriptions.deliver(message, slot, change.version());
                 }
+                fetched.advance(slot, change.version());
             }
         }
     }

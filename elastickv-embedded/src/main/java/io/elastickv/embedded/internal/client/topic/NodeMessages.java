@@ -6,6 +6,8 @@ import io.elastickv.api.Codec;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
 import io.elastickv.api.Topic;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.Backlog;
 import io.elastickv.api.internal.KeyspaceEvents;
 import io.elastickv.api.internal.Message;
 import io.elastickv.api.internal.MessageBus;
@@ -14,6 +16,7 @@ import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.client.watch.ChangePolls;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.transport.Responder;
@@ -39,6 +42,8 @@ public final class NodeMessages implements MessageBus {
     private final Peers peers;
     private final EventSetting setting;
     private final MessageStream stream;
+    private final PublishWindows windows;
+    private final Backlog backlog = Backlog.forHeap();
 
     /**
      * Creates the service and registers its RPC handler.
@@ -50,9 +55,12 @@ public final class NodeMessages implements MessageBus {
         this.store = store;
         this.background = store.completingOn(threads);
         this.listeners = listeners;
-        this.peers = new Peers(self, rpc);
+        this.peers = new Peers(self, background, rpc);
         this.setting = new EventSetting(background, polls, peers);
         this.stream = new MessageStream(background, polls, threads, subscriptions, setting);
+        this.windows = new PublishWindows(
+                background,
+                message -> CompletableFuture.allOf(stream.awaitFetched(message), peers.ask(message, answer -> true)));
         rpc.register(RpcMethods.SUBSCRIPTIONS, (from, payload, responder) -> {
             PeerRequest request = ByteReader.decode("a request about subscriptions", payload, PeerRequest::read);
             threads.execute(() -> answer(request, responder));
@@ -81,6 +89,9 @@ public final class NodeMessages implements MessageBus {
         } else if (request instanceof PeerRequest.Names list) {
             List<Bytes> names = subscriptions.names(list.scope());
             responder.reply(ByteWriter.encode(out -> PeerRequest.writeNames(out, names)));
+        } else if (request instanceof PeerRequest.Fetched message) {
+            Futures.ignore(
+                    stream.awaitFetched(message).thenRun(() -> responder.reply(new byte[0])), "confirming a message");
         } else {
             Futures.ignore(
                     setting.adopt((PeerRequest.Setting) request).thenRun(() -> responder.reply(new byte[0])),
@@ -89,18 +100,48 @@ public final class NodeMessages implements MessageBus {
     }
 
     @Override
-    public CompletableFuture<@Nullable Void> publish(List<Message> messages, Duration timeout) {
-        return publish(background.withTimeout(timeout), messages);
+    public boolean isAvailable() {
+        return store.isActive(ClusterVersion.THIRD);
     }
 
-    static CompletableFuture<@Nullable Void> publish(Store caller, List<Message> messages) {
-        Bytes key = Message.keyOf(messages.get(0).slot());
+    @Override
+    public Backlog backlog() {
+        return backlog;
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> publish(List<Message> messages, Duration timeout) {
+        return publish(messages, timeout, false).thenAccept(version -> {});
+    }
+
+    /**
+     * Publishes messages of one slot, and returns the version of the commit.
+     *
+     * @param blocking whether a thread waits for the result, in which case a busy node does not refuse the messages
+     */
+    CompletableFuture<Long> publish(List<Message> messages, Duration timeout, boolean blocking) {
+        Store caller = (blocking ? background.patient() : background).withTimeout(timeout);
+        long deadlineNanos = caller.deadlineNanos();
+        int slot = messages.get(0).slot();
+        long bytes = messages.stream()
+                .mapToLong(message -> (long) PublishWindows.HISTORY_BYTES_PER_MESSAGE + message.size())
+                .sum();
+        return ThirdVersion.await(caller)
+                .thenCompose(active -> windows.submit(
+                        slot, bytes, blocking, () -> commit(caller.until(deadlineNanos), slot, messages)));
+    }
+
+    private static CompletableFuture<Long> commit(Store caller, int slot, List<Message> messages) {
+        if (caller.timeout().toMillis() == 0) {
+            throw new UnavailableException("the message was not published: it timed out behind earlier messages,"
+                    + " because the shard or a subscriber's node is slow or unavailable");
+        }
+        Bytes key = Message.keyOf(slot);
         Batch.Builder batch = Batch.builder();
         messages.forEach(message -> batch.put(key, message.encode()));
-        Batch commit = batch.delete(key).build();
-        return ThirdVersion.await(caller)
-                .thenCompose(active -> caller.async().execute(commit))
-                .thenAccept(result -> {});
+        return caller.async()
+                .execute(batch.delete(key).build())
+                .thenApply(result -> result.results().get(0).version());
     }
 
     @Override

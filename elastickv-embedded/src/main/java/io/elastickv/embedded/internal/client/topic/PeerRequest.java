@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.client.topic;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.KeySlot;
 import io.elastickv.api.Limits;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.internal.MessageBus.Scope;
@@ -39,11 +40,20 @@ sealed interface PeerRequest extends Writable {
         }
     }
 
+    /** Asks a node to answer once it has fetched the message with this slot and version. The answer is empty. */
+    record Fetched(int slot, long version) implements PeerRequest {
+        @Override
+        public void writeTo(ByteWriter out) {
+            out.putByte(VERSION).putByte(3).putVarint(slot).putLong(version);
+        }
+    }
+
     static PeerRequest read(ByteReader in) {
-        return switch (in.expectVersion(VERSION).getOneOf(List.of(0, 1, 2))) {
+        return switch (in.expectVersion(VERSION).getOneOf(List.of(0, 1, 2, 3))) {
             case 0 -> new Count(in.getOneOf(SCOPES), in.getBoolean(), readNames(in));
             case 1 -> new Names(in.getOneOf(SCOPES));
-            default -> new Setting(in.getLong(), in.getText());
+            case 2 -> new Setting(in.getLong(), in.getText());
+            default -> new Fetched(in.getVarint(KeySlot.COUNT - 1), in.getLong());
         };
     }
 

@@ -1,7 +1,10 @@
 package io.elastickv.embedded.internal.client.topic;
 
+import io.elastickv.api.internal.MessageBus.Scope;
+import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.transport.Rpc;
@@ -9,8 +12,8 @@ import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
@@ -20,20 +23,26 @@ import java.util.function.Supplier;
  * Sends a request to all other connected nodes. Thread-safe.
  *
  * <p>Every Redis {@code PUBLISH} asks the other nodes for their subscribers, so a stalled node must not delay each
- * request. After a node has failed to answer, requests no longer wait for that node until it answers again.
+ * request. After a node has failed to answer, requests no longer wait for that node. The node is probed in the
+ * background until it answers again.
  */
 final class Peers {
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
 
+    private static final long PROBE_PAUSE_NANOS = 100_000_000L;
+    private static final byte[] PROBE = ByteWriter.encode(new PeerRequest.Count(Scope.CHANNEL, false, List.of()));
+
     private final String self;
+    private final Store store;
     private final Rpc rpc;
 
-    /** The nodes that did not answer their last request. The value says whether another request is in flight. */
-    private final Map<String, Boolean> silent = new ConcurrentHashMap<>();
+    /** The nodes that did not answer their last request. */
+    private final Set<String> silent = ConcurrentHashMap.newKeySet();
 
     private volatile Supplier<List<String>> nodes = List::of;
 
-    Peers(String self, Rpc rpc) {
+    Peers(String self, Store store, Rpc rpc) {
+        this.store = store;
         this.self = self;
         this.rpc = rpc;
     }
@@ -46,13 +55,12 @@ final class Peers {
     <T> CompletableFuture<List<T>> ask(PeerRequest request, Function<ByteReader, T> decoder) {
         List<String> others =
                 nodes.get().stream().filter(node -> !node.equals(self)).toList();
-        silent.keySet().retainAll(others);
         byte[] payload = ByteWriter.encode(request);
         return Futures.all(others.stream().map(node -> {
-                    if (!silent.containsKey(node)) {
+                    if (!silent.contains(node)) {
                         return call(node, payload, decoder);
                     }
-                    if (silent.replace(node, false, true) || request instanceof PeerRequest.Setting) {
+                    if (request instanceof PeerRequest.Setting) {
                         Futures.ignore(call(node, payload, decoder), "asking a node that did not answer");
                     }
                     return CompletableFuture.completedFuture(Optional.<T>empty());
@@ -65,7 +73,6 @@ final class Peers {
         rpc.call(node, RpcMethods.SUBSCRIPTIONS, payload, TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
-                silent.remove(node);
                 try {
                     result.complete(Optional.of(ByteReader.decode("a list of subscriptions", answer, decoder)));
                 } finally {
@@ -75,10 +82,25 @@ final class Peers {
 
             @Override
             public void failure(RpcFailure failure) {
-                silent.put(node, false);
+                // Before cluster version 3, a node may simply not know the request, so probing would be useless.
+                if (store.isActive(ClusterVersion.THIRD) && silent.add(node)) {
+                    probe(node);
+                }
                 result.complete(Optional.empty());
             }
         });
         return result;
+    }
+
+    private void probe(String node) {
+        Futures.ignore(
+                call(node, PROBE, answer -> true).thenAccept(answer -> {
+                    if (answer.isPresent() || store.hasEnded() || !nodes.get().contains(node)) {
+                        silent.remove(node);
+                    } else {
+                        store.after(PROBE_PAUSE_NANOS, () -> probe(node));
+                    }
+                }),
+                "probing a node that did not answer");
     }
 }

@@ -71,14 +71,14 @@ final class StoreTopic<T> implements Topic<T>, Message.Source<T> {
     @Override
     public void publish(T message) {
         List<Message> encoded = List.of(encode(message));
-        store.await(true, here -> NodeMessages.publish(here, encoded).thenApply(done -> true));
+        store.await(true, here -> messages.publish(encoded, store.timeout(), true));
     }
 
     @Override
     public CompletableFuture<@Nullable Void> publishAsync(T message) {
         Objects.requireNonNull(message, "message");
-        return Futures.guarded(() ->
-                        NodeMessages.publish(store, List.of(encode(message))).thenApply(done -> true))
+        return Futures.guarded(() -> messages.publish(List.of(encode(message)), store.timeout(), false))
+                .whenCompleteAsync((version, failure) -> {}, store::callback)
                 .thenAccept(done -> {});
     }
 
@@ -101,6 +101,7 @@ final class StoreTopic<T> implements Topic<T>, Message.Source<T> {
             Consumer<? super T> listener, Consumer<? super Throwable> onError, Runnable onGap) {
         Objects.requireNonNull(listener, "listener");
         ListenerQueue queue = new ListenerQueue(
+                messages.backlog(),
                 listeners,
                 message -> listener.accept(decode(message.payload())),
                 Objects.requireNonNull(onError, "onError"),

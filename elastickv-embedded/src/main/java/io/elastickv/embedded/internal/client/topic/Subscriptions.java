@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.client.topic;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.internal.Backlog;
 import io.elastickv.api.internal.Message;
 import io.elastickv.api.internal.MessageBus.Receiver;
 import io.elastickv.api.internal.MessageBus.Scope;
@@ -29,9 +30,6 @@ final class Subscriptions {
     /** The limit for the messages that are held back for one subscription. Beyond the limit, a gap is reported. */
     private static final long MAX_HELD_BYTES = 16 << 20;
 
-    /** The approximate memory of a queued message, not counting its channel and payload. */
-    static final int MESSAGE_OVERHEAD_BYTES = 128;
-
     private record Arrival(Message message, int slot, long version) {}
 
     /** One subscription. The mutable fields are guarded by the enclosing {@link Subscriptions}. */
@@ -56,7 +54,7 @@ final class Subscriptions {
         private void offer(Arrival arrival) {
             if (start == null) {
                 held.add(arrival);
-                heldBytes += MESSAGE_OVERHEAD_BYTES + arrival.message.size();
+                heldBytes += Backlog.MESSAGE_BYTES + arrival.message.size();
                 if (heldBytes > MAX_HELD_BYTES) {
                     gap();
                 }

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.client.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.internal.Backlog;
 import io.elastickv.api.internal.Message;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -13,7 +14,9 @@ import org.junit.jupiter.api.Test;
 class ListenerQueueTest {
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private final List<String> events = new ArrayList<>();
+    private final Backlog backlog = new Backlog(20 << 20);
     private final ListenerQueue queue = new ListenerQueue(
+            backlog,
             tasks::add,
             message ->
                     events.add("message " + Integer.parseInt(message.channel().toUtf8())),
@@ -38,6 +41,32 @@ class ListenerQueueTest {
             offer("" + i, megabyte);
         }
         assertThat(run()).containsExactly("gap", "message 16", "message 17");
+    }
+
+    @Test
+    void theLongestQueueIsDroppedWhenAllQueuesTogetherExceedTheirLimit() {
+        ListenerQueue other = new ListenerQueue(
+                backlog, tasks::add, message -> {}, failure -> {}, () -> events.add("gap of the other queue"));
+        Bytes megabyte = Bytes.copyOf(new byte[1 << 20]);
+        for (int i = 1; i <= 12; i++) {
+            offer("" + i, megabyte);
+        }
+        for (int i = 1; i <= 12; i++) {
+            other.message(new Message(Message.Kind.PLAIN, Bytes.empty(), megabyte));
+        }
+        offer("13", megabyte);
+        assertThat(run()).containsExactly("gap", "message 13");
+    }
+
+    @Test
+    void aMessageInSeveralQueuesCountsOnlyOnce() {
+        Message shared = new Message(Message.Kind.PLAIN, Bytes.utf8("1"), Bytes.copyOf(new byte[1 << 20]));
+        queue.message(shared);
+        for (int i = 0; i < 100; i++) {
+            new ListenerQueue(backlog, tasks::add, message -> {}, failure -> {}, () -> events.add("gap"))
+                    .message(shared);
+        }
+        assertThat(run()).containsExactly("message 1");
     }
 
     @Test

@@ -28,6 +28,7 @@ class MessageFormatsTest {
     void requestsKeepTheirEncoding() {
         check(new PeerRequest.Count(Scope.CHANNEL, true, List.of(Bytes.utf8("a"))), "01000001010161");
         check(new PeerRequest.Names(Scope.SHARD_CHANNEL), "010102");
+        check(new PeerRequest.Fetched(4, 5), "0103040000000000000005");
         check(new PeerRequest.Setting(5, "E"), "01020000000000000005000145");
     }
 
