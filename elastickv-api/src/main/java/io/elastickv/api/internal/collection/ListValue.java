@@ -16,6 +16,9 @@ public final class ListValue {
     /** The positions from {@code from} up to, but not including, {@code to}. */
     private record Run(long from, long to) {}
 
+    /** The number of runs that {@link #remove} collects before it removes them, which bounds the method's memory. */
+    private static final int MAX_RUNS = 1024;
+
     private final StoredCollection collection;
     private final CountedTree elements;
 
@@ -84,25 +87,36 @@ public final class ListValue {
      * the last element if {@code reverse} is true.
      */
     public long remove(byte[] element, long limit, boolean reverse) {
-        // The list must not change during the search, so adjacent matches are first collected as runs, highest first.
-        Deque<Run> runs = new ArrayDeque<>();
         long found = 0;
         long index = reverse ? size() - 1 : 0;
-        for (Iterator<byte[]> rest = from(index, reverse); found < limit && rest.hasNext(); index += reverse ? -1 : 1) {
-            if (!Arrays.equals(rest.next(), element)) {
-                continue;
+        while (found < limit && index >= 0 && index < size()) {
+            // The list must not change during a search, so adjacent matches are first collected as runs, highest first.
+            Deque<Run> runs = new ArrayDeque<>();
+            long foundBefore = found;
+            for (Iterator<byte[]> rest = from(index, reverse);
+                    found < limit && runs.size() < MAX_RUNS && rest.hasNext();
+                    index += reverse ? -1 : 1) {
+                if (Arrays.equals(rest.next(), element)) {
+                    found++;
+                    addMatch(runs, index, reverse);
+                }
             }
-            found++;
-            if (reverse) {
-                boolean adjacent = !runs.isEmpty() && runs.getLast().from() == index + 1;
-                runs.addLast(new Run(index, adjacent ? runs.removeLast().to() : index + 1));
-            } else {
-                boolean adjacent = !runs.isEmpty() && runs.getFirst().to() == index;
-                runs.addFirst(new Run(adjacent ? runs.removeFirst().from() : index, index + 1));
+            runs.forEach(run -> removeRange(run.from(), run.to()));
+            if (!reverse) {
+                index -= found - foundBefore;
             }
         }
-        runs.forEach(run -> removeRange(run.from(), run.to()));
         return found;
+    }
+
+    private static void addMatch(Deque<Run> runs, long index, boolean reverse) {
+        if (reverse) {
+            boolean adjacent = !runs.isEmpty() && runs.getLast().from() == index + 1;
+            runs.addLast(new Run(index, adjacent ? runs.removeLast().to() : index + 1));
+        } else {
+            boolean adjacent = !runs.isEmpty() && runs.getFirst().to() == index;
+            runs.addFirst(new Run(adjacent ? runs.removeFirst().from() : index, index + 1));
+        }
     }
 
     /** Returns the elements from a position on, as described for {@link CountedTree#from}. */
