@@ -6,6 +6,7 @@ import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.redis.RedisAdapter;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -142,6 +143,20 @@ final class DemoOptions {
     private @Nullable Path redisCertificates;
 
     @Option(
+            names = "--script-time-limit",
+            paramLabel = "MILLIS",
+            description = "How long one run of a Lua script may take, in milliseconds. Must be less than the command "
+                    + "timeout of 5000. Default: 2000")
+    private @Nullable Long scriptMillis;
+
+    @Option(
+            names = "--script-memory-limit",
+            paramLabel = "BYTES",
+            description = "How much memory one run of a Lua script may hold. Default: an eighth of the heap, at most "
+                    + "64 MiB")
+    private @Nullable Long scriptBytes;
+
+    @Option(
             names = "--data",
             paramLabel = "DIR",
             description = "The data directory. Three nodes each use a subdirectory. Default: a temporary directory "
@@ -253,12 +268,14 @@ final class DemoOptions {
         return password != null ? password : System.getenv("ELASTICKV_PASSWORD");
     }
 
-    /** Applies the password, ACL, TLS and thread options to a Redis adapter's builder. */
+    /** Applies the password, ACL, TLS, thread and script options to a Redis adapter's builder. */
     RedisAdapter.Builder configure(RedisAdapter.Builder builder) {
         Optional.ofNullable(redisThreads).ifPresent(builder::threads);
         Optional.ofNullable(password()).ifPresent(builder::password);
         Optional.ofNullable(aclFile).ifPresent(builder::aclFile);
         Optional.ofNullable(redisCertificates).map(SecurityOptions::tls).ifPresent(builder::tls);
+        Optional.ofNullable(scriptMillis).map(Duration::ofMillis).ifPresent(builder::scriptTimeLimit);
+        Optional.ofNullable(scriptBytes).ifPresent(builder::scriptMemoryLimit);
         return builder;
     }
 
