@@ -13,8 +13,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.Jedis;
+import redis.clients.jedis.RedisProtocol;
 import redis.clients.jedis.exceptions.JedisDataException;
 
 /** Runs the same scripts on the adapter and on a local {@code redis-server}, and compares the replies. */
@@ -44,22 +47,39 @@ class RedisComparisonTest {
         try (Jedis redis = await().atMost(ScriptCluster.TIMEOUT)
                         .ignoreExceptions()
                         .until(() -> new Jedis("127.0.0.1", port, 90_000), client -> client.ping() != null);
-                Jedis adapter = ScriptCluster.connect(0)) {
+                Jedis adapter = ScriptCluster.connect(0);
+                Jedis redis3 = connectWithResp3(port);
+                Jedis adapter3 = connectWithResp3(ScriptCluster.port(0))) {
             assumeTrue(
                     redis.info("server").contains("redis_version:7.0."), "the error messages are those of Redis 7.0");
-            List<String> differences = new ArrayList<>();
-            for (String script : scripts()) {
-                String expected = run(redis, script);
-                String actual = run(adapter, script);
-                if (!expected.equals(actual)) {
-                    differences.add(script + "\n  redis:   " + expected + "\n  adapter: " + actual);
-                }
-            }
-            assertThat(String.join("\n", differences)).isEmpty();
+            assertThat(differences(redis, adapter)).as("RESP2").isEmpty();
+            assertThat(differences(redis3, adapter3)).as("RESP3").isEmpty();
         } finally {
             server.destroy();
             server.waitFor();
         }
+    }
+
+    private static Jedis connectWithResp3(int port) {
+        return new Jedis(
+                "127.0.0.1",
+                port,
+                DefaultJedisClientConfig.builder()
+                        .protocol(RedisProtocol.RESP3)
+                        .timeoutMillis((int) ScriptCluster.TIMEOUT.toMillis())
+                        .build());
+    }
+
+    private static String differences(Jedis redis, Jedis adapter) throws IOException {
+        List<String> differences = new ArrayList<>();
+        for (String script : scripts()) {
+            String expected = run(redis, script);
+            String actual = run(adapter, script);
+            if (!expected.equals(actual)) {
+                differences.add(script + "\n  redis:   " + expected + "\n  adapter: " + actual);
+            }
+        }
+        return String.join("\n", differences);
     }
 
     private static String run(Jedis client, String script) {
@@ -80,6 +100,8 @@ class RedisComparisonTest {
     private static String show(Object reply) {
         if (reply instanceof List<?> list) {
             return list.stream().map(RedisComparisonTest::show).toList().toString();
+        } else if (reply instanceof Map.Entry<?, ?> entry) {
+            return show(entry.getKey()) + "=" + show(entry.getValue());
         }
         return reply instanceof byte[] bytes ? "'" + new String(bytes, ISO_8859_1) + "'" : String.valueOf(reply);
     }
