@@ -83,6 +83,18 @@ class EvalTest {
     }
 
     @Test
+    void theMemoryLimitCountsTheWrittenDataInsteadOfTheArguments() {
+        first.eval("for i=1,100 do redis.call('zadd','{big}source',i,('x'):rep(1e4)..i) end", 1, "{big}");
+        for (String write : List.of("'setrange','{big}'..i,1e6,'x'", "'zunionstore','{big}'..i,1,'{big}source'")) {
+            assertThatThrownBy(() -> first.eval("for i=1,20 do redis.call(" + write + ") end", 1, "{big}"))
+                    .hasMessageContaining("memory limit of 8388608 bytes");
+        }
+        assertThat(first.exists("{big}1")).isFalse();
+        first.eval("local s=('x'):rep(1e5) for i=1,200 do redis.call('set',KEYS[1],s) end", 1, "overwritten");
+        assertThat(first.strlen("overwritten")).isEqualTo(100_000);
+    }
+
+    @Test
     void scriptsRunInsideATransaction() {
         String script = "return redis.call('incr','in-multi')";
         String sha = ScriptEngine.sha1(script.getBytes(UTF_8));

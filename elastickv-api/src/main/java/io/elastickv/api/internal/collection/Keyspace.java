@@ -6,7 +6,9 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeyInfo;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Transaction;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -23,8 +25,12 @@ public final class Keyspace {
     /** The memory that a transaction needs to remember a page, in addition to the page's contents. */
     private static final int PAGE_OVERHEAD_BYTES = 400;
 
+    /** The memory that a changed key needs, in addition to the key's name and value. */
+    private static final int KEY_OVERHEAD_BYTES = 200;
+
     /** The cached state of one key. If the state is loaded and has neither a string nor a collection, no key exists. */
     private static final class State {
+        final int keyBytes;
         boolean loaded;
 
         /** The stored form of a string, or a head that has not been decoded yet. */
@@ -42,6 +48,23 @@ public final class Keyspace {
 
         Expiry expiry = Expiry.keep();
 
+        /** This key's share of the last result of {@link Keyspace#unflushedBytes}. */
+        long countedBytes;
+
+        /** Whether the key has been used since {@link #countedBytes} was computed. */
+        boolean used;
+
+        State(Bytes key) {
+            this.keyBytes = key.length();
+        }
+
+        long unflushedBytes() {
+            if (collection != null && (replaced || collection.pages.changed)) {
+                return KEY_OVERHEAD_BYTES + keyBytes + collection.unflushedBytes();
+            }
+            return replaced ? KEY_OVERHEAD_BYTES + keyBytes + (value == null ? 0L : value.length()) : 0;
+        }
+
         boolean exists() {
             return collection != null ? collection.exists() : value != null;
         }
@@ -51,6 +74,8 @@ public final class Keyspace {
     private final LongSupplier randomIds;
     private final Thresholds thresholds;
     private final Map<Bytes, State> states = new LinkedHashMap<>();
+    private final List<State> usedStates = new ArrayList<>();
+    private long unflushedBytes;
     private long changeCount;
     private long pageBytes;
 
@@ -79,6 +104,22 @@ public final class Keyspace {
         return changeCount;
     }
 
+    /**
+     * Returns the approximate memory of the changes that wait for {@link #flush}. Only the keys that were used since
+     * the previous call are measured again, so a caller must look a collection up again before it changes the
+     * collection further.
+     */
+    public long unflushedBytes() {
+        for (State state : usedStates) {
+            unflushedBytes -= state.countedBytes;
+            state.countedBytes = state.unflushedBytes();
+            unflushedBytes += state.countedBytes;
+            state.used = false;
+        }
+        usedStates.clear();
+        return unflushedBytes;
+    }
+
     void countChange() {
         changeCount++;
     }
@@ -99,7 +140,12 @@ public final class Keyspace {
     }
 
     private State state(Bytes key) {
-        return states.computeIfAbsent(key, unused -> new State());
+        State state = states.computeIfAbsent(key, State::new);
+        if (!state.used) {
+            state.used = true;
+            usedStates.add(state);
+        }
+        return state;
     }
 
     private State load(Bytes key) {
@@ -313,6 +359,8 @@ public final class Keyspace {
             tx.expire(key, state.expiry);
         }
         state.replaced = false;
+        unflushedBytes -= state.countedBytes;
+        state.countedBytes = 0;
         state.expiry = Expiry.keep();
     }
 }

@@ -32,6 +32,10 @@ final class Pages {
 
         boolean changed;
         boolean stored;
+
+        int unflushedBytes() {
+            return changed && node != null ? node.length : 0;
+        }
     }
 
     private final Keyspace keyspace;
@@ -48,6 +52,9 @@ final class Pages {
 
     /** Whether the collection has changed since the last flush. */
     boolean changed;
+
+    /** The total size of the pages that have changed since the last flush. */
+    long unflushedBytes;
 
     Pages(Keyspace keyspace, int slot) {
         this.keyspace = keyspace;
@@ -125,6 +132,7 @@ final class Pages {
     /** Replaces a page that has been read, or creates a page. */
     void put(long number, byte[] node) {
         Page page = cache.computeIfAbsent(number, unused -> new Page());
+        unflushedBytes += node.length - page.unflushedBytes();
         page.node = node;
         page.changed = true;
     }
@@ -134,6 +142,7 @@ final class Pages {
         if (page == null) {
             page = loaded(number, Owner.pageKey(slot, id, number), null);
         }
+        unflushedBytes -= page.unflushedBytes();
         page.node = null;
         page.changed = true;
         deletions++;
@@ -198,6 +207,7 @@ final class Pages {
             }
             page.changed = false;
         });
+        unflushedBytes = 0;
         changed = false;
     }
 
@@ -208,6 +218,7 @@ final class Pages {
         id = 0;
         added = 0;
         deletions = 0;
+        unflushedBytes = 0;
         changed = false;
     }
 }

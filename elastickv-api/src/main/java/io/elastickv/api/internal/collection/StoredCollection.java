@@ -74,12 +74,22 @@ public final class StoredCollection {
         }
     }
 
-    private byte[] encode(byte[] header) {
-        int capacity = header.length + metadata.length + 64 + (table == null ? 0 : table.inlineBytes());
+    /** Returns the approximate size of the head without its header. */
+    private int bodyCapacity() {
+        int capacity = metadata.length + 64 + (table == null ? 0 : table.inlineBytes());
         for (CountedTree tree : trees) {
             capacity += tree.root().length;
         }
-        Output out = new Output(capacity).raw(header);
+        return capacity;
+    }
+
+    /** Returns the approximate memory of the head and of the changed pages. */
+    long unflushedBytes() {
+        return bodyCapacity() + pages.unflushedBytes;
+    }
+
+    private byte[] encode(byte[] header) {
+        Output out = new Output(header.length + bodyCapacity()).raw(header);
         out.number(pages.added).array(metadata).number(trees.size());
         for (CountedTree tree : trees) {
             out.number(tree.size()).array(tree.root());

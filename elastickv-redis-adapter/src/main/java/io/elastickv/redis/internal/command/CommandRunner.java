@@ -259,7 +259,7 @@ public final class CommandRunner {
 
     private CompletableFuture<Reply> runHere(Request request, List<Bytes> keys, Duration timeout) {
         return store.withTimeout(timeout).transact(keys, transaction -> {
-            Execution execution = new Execution(table, request, transaction, keys, clock);
+            Execution execution = new Execution(table, request, transaction, keys, clock, server.timeout());
             Reply reply = execution.execute();
             execution.commit();
             return reply;
@@ -272,7 +272,7 @@ public final class CommandRunner {
         if (request == null || !knowsCommandsOf(request)) {
             return DECLINED;
         }
-        Execution execution = new Execution(table, request, transaction, keys, clock);
+        Execution execution = new Execution(table, request, transaction, keys, clock, server.timeout());
         Bytes result = ReplyCodec.encode(execution.execute());
         if (result == null) {
             return DECLINED;

@@ -16,6 +16,7 @@ import io.elastickv.redis.internal.acl.Rules;
 import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -48,6 +49,15 @@ final class Execution {
     /** A reply of at most this size needs no more memory than the command that caused the reply. */
     private static final long SMALL_REPLY_BYTES = 64;
 
+    /**
+     * The maximum memory of the changes that wait for the commit. The limit is higher than the size of a commit,
+     * because the memory includes overhead for each key, and because a later command can delete a value again.
+     */
+    private static final long MAX_UNCOMMITTED_BYTES = 3L * Limits.MAX_BATCH_BYTES;
+
+    /** The memory that a message needs until the commit, in addition to its channel and its contents. */
+    private static final int MESSAGE_OVERHEAD_BYTES = 100;
+
     static final String TOO_LARGE = "ERR transaction too large: replies of more than " + Reply.MAX_BYTES
             + " bytes, or parts of values changed too often: not applied";
 
@@ -66,6 +76,7 @@ final class Execution {
     private final Transaction transaction;
     private final List<Bytes> declaredKeys;
     private final InstantSource clock;
+    private final Duration timeout;
     private final boolean notifiesOfNewKeys;
     private final long startNanos = System.nanoTime();
     private final long seed = ThreadLocalRandom.current().nextLong();
@@ -96,6 +107,7 @@ final class Execution {
     private boolean grew;
 
     private long messages;
+    private long messageBytes;
     private long copiedBytes;
     private long readBytes;
 
@@ -107,12 +119,14 @@ final class Execution {
             Request request,
             Transaction transaction,
             List<Bytes> declaredKeys,
-            InstantSource clock) {
+            InstantSource clock,
+            Duration timeout) {
         this.table = table;
         this.request = request;
         this.transaction = transaction;
         this.declaredKeys = declaredKeys;
         this.clock = clock;
+        this.timeout = timeout;
         Messaging messaging = table.messaging();
         this.notifiesOfNewKeys = messaging != null && messaging.notifiesOfNewKeys();
         this.keyspace = newKeyspace();
@@ -142,6 +156,7 @@ final class Execution {
                 keyspace = newKeyspace();
                 random = new SplittableRandom(seed);
                 outbox = null;
+                messageBytes = 0;
                 wrote = false;
                 grew = false;
                 expiring.clear();
@@ -204,12 +219,17 @@ final class Execution {
         if (skipped != null) {
             return skipped;
         }
+        checkTimeout();
         long changesBefore = changeCount();
         try {
             Reply reply = code.run(invocation);
             if (spec.writes() && changeCount() != changesBefore) {
                 wrote = true;
                 grew |= spec.flags().contains("denyoom");
+            }
+            if (uncommittedBytes() > MAX_UNCOMMITTED_BYTES) {
+                throw new Abort("ERR transaction too large: writes more than " + Limits.MAX_BATCH_BYTES
+                        + " bytes: not applied; split the transaction");
             }
             return reply;
         } catch (CommandException | WrongTypeException failure) {
@@ -308,11 +328,13 @@ final class Execution {
         }
         if (table.messaging() != null && outbox().event(eventClass, event, storeKey)) {
             messages++;
+            messageBytes += MESSAGE_OVERHEAD_BYTES + storeKey.length();
         }
     }
 
     long publish(byte[] channel, byte[] message, boolean sharded) {
         messages++;
+        messageBytes += MESSAGE_OVERHEAD_BYTES + channel.length + message.length;
         return outbox().publish(channel, message, sharded);
     }
 
@@ -332,8 +354,20 @@ final class Execution {
         return user;
     }
 
-    long elapsedNanos() {
-        return System.nanoTime() - startNanos;
+    /** Fails the request if its commands have run for so long that the client has already received a timeout. */
+    void checkTimeout() {
+        if (timeLeft().isNegative()) {
+            throw new Abort("ERR the commands ran longer than the timeout of " + timeout.toMillis()
+                    + " ms: not applied; do less work at a time");
+        }
+    }
+
+    Duration timeLeft() {
+        return timeout.minusNanos(System.nanoTime() - startNanos);
+    }
+
+    long uncommittedBytes() {
+        return keyspace.unflushedBytes() + messageBytes;
     }
 
     long changeCount() {

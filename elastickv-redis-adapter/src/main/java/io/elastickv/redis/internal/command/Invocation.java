@@ -6,6 +6,7 @@ import io.elastickv.api.Transaction;
 import io.elastickv.api.internal.collection.Keyspace;
 import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.resp.Reply;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
@@ -23,6 +24,8 @@ public final class Invocation extends Arguments {
 
     /** The database of the commands that this invocation calls. {@code SELECT} in a script changes this field. */
     private int scriptDatabase;
+
+    private Runnable scriptTimeCheck = () -> {};
 
     Invocation(Execution execution, byte[][] arguments, int database, boolean resp3, @Nullable Invocation script) {
         super(arguments);
@@ -74,14 +77,30 @@ public final class Invocation extends Arguments {
         return execution.nowMillis(null);
     }
 
-    /** Returns how long the commands of the request have been running, in nanoseconds. */
-    public long elapsedNanos() {
-        return execution.elapsedNanos();
+    /** Returns the time until the request's timeout, which is negative once the timeout has passed. */
+    public Duration timeLeft() {
+        return execution.timeLeft();
     }
 
-    /** Returns a number that grows whenever a command of the request changes a key or publishes a message. */
-    public long changeCount() {
-        return execution.changeCount();
+    /**
+     * Throws an exception if the request's timeout has passed, or if the calling script has reached its time limit. A
+     * command must call this method regularly if its work can grow faster than the data that the command reads.
+     */
+    public void checkTime() {
+        if (script != null) {
+            script.scriptTimeCheck.run();
+        }
+        execution.checkTimeout();
+    }
+
+    /** Sets a further check that {@link #checkTime} makes in the commands that this invocation calls. */
+    public void limitCalledCommands(Runnable timeCheck) {
+        scriptTimeCheck = timeCheck;
+    }
+
+    /** Returns the approximate memory, in bytes, of the changes and the messages of the request so far. */
+    public long uncommittedBytes() {
+        return execution.uncommittedBytes();
     }
 
     /** Returns the source of random numbers for the command. */

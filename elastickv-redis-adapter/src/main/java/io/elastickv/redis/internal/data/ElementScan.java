@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param count the approximate number of elements to visit
  * @param pattern the pattern that the returned elements must match, or null to return all elements
+ * @param checkTime ends the command if matching takes too long
  */
-record ElementScan(int count, @Nullable Glob pattern) {
+record ElementScan(int count, @Nullable Glob pattern, Runnable checkTime) {
 
     /** The reply for a key that does not exist. */
     static final Reply EMPTY = reply(0, List.of());
@@ -22,6 +23,9 @@ record ElementScan(int count, @Nullable Glob pattern) {
     private static final int DEFAULT_COUNT = 10;
     /** {@code COUNT} is only a hint, so a greater value is reduced to this limit. */
     private static final int MAX_COUNT = 100_000;
+
+    /** A parsed pattern needs many times the memory of its text, so the length of the text is limited. */
+    private static final int MAX_PATTERN_BYTES = 64 << 10;
 
     /** Parses the cursor, which is the argument after the key. Like Redis, accepts a sign and the empty string. */
     static long cursor(Invocation in) {
@@ -42,6 +46,9 @@ record ElementScan(int count, @Nullable Glob pattern) {
         for (int i = 3; i < in.size(); i += 2) {
             boolean hasValue = i + 1 < in.size();
             if (hasValue && in.is(i, "match")) {
+                if (in.raw(i + 1).length > MAX_PATTERN_BYTES) {
+                    throw new CommandException("ERR pattern too long: use at most " + MAX_PATTERN_BYTES + " bytes");
+                }
                 pattern = in.is(i + 1, "*") ? null : Glob.of(in.raw(i + 1), false);
             } else if (hasValue && in.is(i, "count")) {
                 count = in.integer(i + 1);
@@ -52,11 +59,11 @@ record ElementScan(int count, @Nullable Glob pattern) {
                 throw CommandException.syntax();
             }
         }
-        return new ElementScan((int) Math.min(count, MAX_COUNT), pattern);
+        return new ElementScan((int) Math.min(count, MAX_COUNT), pattern, in::checkTime);
     }
 
     boolean matches(byte[] element) {
-        return pattern == null || pattern.matches(element);
+        return pattern == null || pattern.matches(element, checkTime);
     }
 
     static Reply reply(long nextCursor, List<Reply> items) {

@@ -28,7 +28,7 @@ final class SetAlgebra {
 
     /** Computes the distinct members of a result. A null operand stands for a key that does not exist. */
     private interface Operation {
-        List<byte[]> apply(List<@Nullable SetValue> operands);
+        List<byte[]> apply(Invocation in, List<@Nullable SetValue> operands);
     }
 
     private SetAlgebra() {}
@@ -48,11 +48,11 @@ final class SetAlgebra {
                 .key(1, -1, 1, "RO access")
                 .tips("nondeterministic_output_order")
                 .doc("Returns the " + result + " of sets.", "key [key ...]")
-                .runs(in -> reply(operation.apply(operands(in, 1, in.size()))));
+                .runs(in -> reply(operation.apply(in, operands(in, 1, in.size()))));
         set.add(name + "store", -3, "1.0.0", "write denyoom", destinationFlags)
                 .key(2, -1, 1, "RO access")
                 .doc("Stores the " + result + " of sets in a key.", "destination key [key ...]")
-                .runs(in -> store(in, name + "store", operation.apply(operands(in, 2, in.size()))));
+                .runs(in -> store(in, name + "store", operation.apply(in, operands(in, 2, in.size()))));
     }
 
     /** Parses an integer argument, and fails with {@code error} if the argument is invalid or below the minimum. */
@@ -87,31 +87,32 @@ final class SetAlgebra {
         return sets;
     }
 
-    private static List<byte[]> intersection(List<@Nullable SetValue> operands) {
+    private static List<byte[]> intersection(Invocation in, List<@Nullable SetValue> operands) {
         List<byte[]> result = new ArrayList<>();
-        intersect(operands, Long.MAX_VALUE, collector(result));
+        intersect(in, operands, Long.MAX_VALUE, collector(result));
         return result;
     }
 
-    private static long intersect(List<@Nullable SetValue> operands, long limit, Consumer<byte[]> visitor) {
+    private static long intersect(
+            Invocation in, List<@Nullable SetValue> operands, long limit, Consumer<byte[]> visitor) {
         List<SetValue> sets = existing(operands);
         if (sets.size() < operands.size()) {
             return 0;
         }
         sets.sort(Comparator.comparingLong(SetValue::size));
-        return filter(sets.get(0), sets.subList(1, sets.size()), true, limit, visitor);
+        return filter(in, sets.get(0), sets.subList(1, sets.size()), true, limit, visitor);
     }
 
-    private static List<byte[]> difference(List<@Nullable SetValue> operands) {
+    private static List<byte[]> difference(Invocation in, List<@Nullable SetValue> operands) {
         List<byte[]> result = new ArrayList<>();
         SetValue first = operands.get(0);
         if (first != null) {
-            filter(first, existing(operands.subList(1, operands.size())), false, Long.MAX_VALUE, collector(result));
+            filter(in, first, existing(operands.subList(1, operands.size())), false, Long.MAX_VALUE, collector(result));
         }
         return result;
     }
 
-    private static List<byte[]> union(List<@Nullable SetValue> operands) {
+    private static List<byte[]> union(Invocation in, List<@Nullable SetValue> operands) {
         List<byte[]> result = new ArrayList<>();
         Consumer<byte[]> collector = collector(result);
         Set<Bytes> seen = new HashSet<>();
@@ -140,7 +141,12 @@ final class SetAlgebra {
      * @param inAll true to visit the members that all other sets have, false to visit those that no other set has
      */
     private static long filter(
-            SetValue source, List<SetValue> others, boolean inAll, long limit, Consumer<byte[]> visitor) {
+            Invocation in,
+            SetValue source,
+            List<SetValue> others,
+            boolean inAll,
+            long limit,
+            Consumer<byte[]> visitor) {
         long visited = 0;
         Iterator<byte[]> members = source.iterator();
         while (visited < limit && members.hasNext()) {
@@ -150,6 +156,7 @@ final class SetAlgebra {
             }
             for (int i = 0; i < others.size() && !batch.isEmpty(); i++) {
                 SetValue other = others.get(i);
+                in.checkTime();
                 other.prefetch(batch);
                 batch.removeIf(member -> other.contains(member) != inAll);
             }
@@ -172,7 +179,7 @@ final class SetAlgebra {
             }
             limit = atLeast(0, in, i + 1, "ERR LIMIT can't be negative");
         }
-        return Reply.integer(intersect(operands(in, 2, end), limit == 0 ? Long.MAX_VALUE : limit, member -> {}));
+        return Reply.integer(intersect(in, operands(in, 2, end), limit == 0 ? Long.MAX_VALUE : limit, member -> {}));
     }
 
     private static Reply reply(List<byte[]> members) {

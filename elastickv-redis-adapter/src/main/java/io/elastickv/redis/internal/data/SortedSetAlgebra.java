@@ -58,11 +58,14 @@ final class SortedSetAlgebra {
     }
 
     private final List<SortedSetOperand> inputs = new ArrayList<>();
+    private final Runnable checkTime;
     private Aggregate aggregate = Aggregate.SUM;
     private boolean withScores;
     private long limit = Long.MAX_VALUE;
 
-    private SortedSetAlgebra() {}
+    private SortedSetAlgebra(Runnable checkTime) {
+        this.checkTime = checkTime;
+    }
 
     static void define(CommandTable table) {
         define(table, "zunion", Operation.UNION, "2.0.0", WEIGHTED);
@@ -89,7 +92,7 @@ final class SortedSetAlgebra {
     }
 
     private static Reply run(Invocation in, String name, Operation operation, Output output) {
-        SortedSetAlgebra command = new SortedSetAlgebra();
+        SortedSetAlgebra command = new SortedSetAlgebra(in::checkTime);
         int options = command.openInputs(in, name, output == Output.STORE ? 2 : 1);
         command.parseOptions(in, options, operation != Operation.DIFFERENCE && output != Output.COUNT, output);
         if (operation != Operation.DIFFERENCE) {
@@ -162,6 +165,7 @@ final class SortedSetAlgebra {
         Map<Bytes, Double> totals = new HashMap<>();
         ReplyBudget budget = new ReplyBudget();
         for (SortedSetOperand input : inputs) {
+            checkTime.run();
             input.members().forEachRemaining(next -> {
                 Bytes member = UnsafeBytes.wrap(next.member());
                 if (!totals.containsKey(member)) {
@@ -196,6 +200,7 @@ final class SortedSetAlgebra {
     }
 
     private List<Scored> filter(List<Scored> candidates, SortedSetOperand other, boolean keepCommon) {
+        checkTime.run();
         other.prefetch(candidates);
         List<Scored> kept = new ArrayList<>();
         for (Scored candidate : candidates) {

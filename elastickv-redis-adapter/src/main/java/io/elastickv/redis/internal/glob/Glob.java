@@ -17,6 +17,8 @@ public final class Glob {
     private static final int ONE = 2;
     private static final int CLASS = 3;
 
+    private static final int STEPS_PER_CHECK = 4096;
+
     /** One element of the pattern. For a character class, {@code set} has one bit for each of the 256 byte values. */
     @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
     private record Element(int kind, byte literal, long[] set) {
@@ -126,11 +128,21 @@ public final class Glob {
 
     /** Returns whether the pattern matches all of {@code text}. */
     public boolean matches(byte[] text) {
+        return matches(text, () -> {});
+    }
+
+    /** Works like {@link #matches(byte[])}, but regularly calls {@code checkTime}, which may throw to end the work. */
+    public boolean matches(byte[] text, Runnable checkTime) {
+        int steps = 0;
         int at = 0;
         int element = 0;
         int star = -1;
         int starAt = 0;
         while (at < text.length) {
+            if (++steps == STEPS_PER_CHECK) {
+                steps = 0;
+                checkTime.run();
+            }
             if (element < elements.length && elements[element].kind == STAR) {
                 star = element++;
                 starAt = at;

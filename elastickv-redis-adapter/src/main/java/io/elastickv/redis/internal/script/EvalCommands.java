@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.script;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.redis.internal.command.Arguments;
 import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.CommandException;
@@ -29,14 +30,12 @@ final class EvalCommands {
 
     private final Server server;
     private final ScriptLimits limits;
-    private final Duration commandTimeout;
     private final ScriptStore store;
     private final ScriptCache cache;
 
     EvalCommands(Server server, ScriptEngine engine, ScriptStore store) {
         this.server = server;
         this.limits = server.scriptLimits();
-        this.commandTimeout = server.timeout();
         this.store = store;
         this.cache = new ScriptCache(
                 engine, limits, Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 16));
@@ -100,7 +99,7 @@ final class EvalCommands {
     }
 
     private void receiveSource(Call call) {
-        call.runner().require(FEATURE);
+        NodeInternals internals = call.runner().require(FEATURE);
         keyCount(call);
         Bytes source = call.bytes(1);
         String sha = ScriptEngine.sha1(call.raw(1));
@@ -114,8 +113,8 @@ final class EvalCommands {
                 ? CompletableFuture.completedFuture(cached)
                 : server.offLoop(() -> cache.compile(sha, UnsafeBytes.array(source)));
         // The command carries the source, so the script can run even if a full node refuses to store the source.
-        call.reply(compiled.thenCompose(
-                        valid -> store.remember(call.store(), sha, source).exceptionally(failure -> false))
+        call.reply(compiled.thenCompose(valid ->
+                        store.remember(call.store(), internals, sha, source).handle((done, failure) -> true))
                 .thenCompose(stored -> call.attempt(call.arguments(), null)));
     }
 
@@ -136,8 +135,9 @@ final class EvalCommands {
     private Reply run(Invocation in, Function<Invocation, Script> lookup, boolean readOnly) {
         int keyCount = keyCount(in);
         Script script = lookup.apply(in);
+        in.checkTime();
         // A transaction can contain any number of scripts, which together must not outlast the command timeout.
-        Duration left = commandTimeout.minusNanos(Math.min(commandTimeout.toNanos(), in.elapsedNanos()));
+        Duration left = in.timeLeft();
         boolean shortened = left.compareTo(limits.time()) < 0;
         return script.run(in, keyCount, readOnly, shortened ? new ScriptLimits(left, limits.memoryBytes()) : limits);
     }

@@ -22,9 +22,6 @@ record Script(String sha, CompiledScript code, boolean hasShebang, boolean noWri
     private static final Set<String> FLAGS =
             Set.of("no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys");
 
-    /** The memory that a written argument occupies until the commit, apart from the argument's bytes. */
-    private static final int HELD_BYTES_PER_ARGUMENT = 24;
-
     static Script compile(ScriptEngine engine, String sha, byte[] source, ScriptLimits limits) {
         if (source.length < 2 || source[0] != '#' || source[1] != '!') {
             return new Script(sha, engine.compile(source, limits), false, false);
@@ -69,7 +66,8 @@ record Script(String sha, CompiledScript code, boolean hasShebang, boolean noWri
             throw new CommandException("ERR Can not execute a script with write flag using *_ro command.");
         }
         List<byte[]> all = Arrays.asList(in.arguments());
-        Host host = new Host(sha, in, readOnlyCommand || noWrites);
+        Host host = new Host(sha, in, readOnlyCommand || noWrites, limits);
+        in.limitCalledCommands(host::checkTime);
         return code.run(host, all.subList(3, 3 + keyCount), all.subList(3 + keyCount, all.size()), limits);
     }
 
@@ -77,12 +75,22 @@ record Script(String sha, CompiledScript code, boolean hasShebang, boolean noWri
         private final String sha;
         private final Invocation in;
         private final boolean readOnly;
-        private long heldBytes;
+        private final ScriptLimits limits;
+        private final long startNanos = System.nanoTime();
+        private final long bytesAtStart;
 
-        Host(String sha, Invocation in, boolean readOnly) {
+        Host(String sha, Invocation in, boolean readOnly, ScriptLimits limits) {
             this.sha = sha;
             this.in = in;
             this.readOnly = readOnly;
+            this.limits = limits;
+            this.bytesAtStart = in.uncommittedBytes();
+        }
+
+        void checkTime() {
+            if (System.nanoTime() - startNanos > limits.time().toNanos()) {
+                throw limits.timeExceeded();
+            }
         }
 
         @Override
@@ -92,13 +100,9 @@ record Script(String sha, CompiledScript code, boolean hasShebang, boolean noWri
 
         @Override
         public Reply call(byte[][] command, boolean resp3) {
-            long changesBefore = in.changeCount();
             Reply reply = in.invoke(command, resp3, readOnly);
-            if (in.changeCount() != changesBefore) {
-                for (int i = 1; i < command.length; i++) {
-                    heldBytes += HELD_BYTES_PER_ARGUMENT + command[i].length;
-                }
-            }
+            // A command that was stopped at the time limit gives an error reply, which the script must not catch.
+            checkTime();
             return reply;
         }
 
@@ -109,7 +113,7 @@ record Script(String sha, CompiledScript code, boolean hasShebang, boolean noWri
 
         @Override
         public long heldBytes() {
-            return heldBytes;
+            return Math.max(0, in.uncommittedBytes() - bytesAtStart);
         }
 
         @Override

@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.script;
 
+import io.elastickv.redis.internal.command.CommandException;
 import java.time.Duration;
 
 /**
@@ -9,6 +10,12 @@ import java.time.Duration;
  * @param memoryBytes the maximum size of the data that the script holds at any time
  */
 public record ScriptLimits(Duration time, long memoryBytes) {
+
+    /** Returns the error for a run that has reached the time limit. */
+    public CommandException timeExceeded() {
+        return new CommandException("ERR script exceeded the time limit of " + time.toMillis()
+                + " ms: not applied; do less work per script, or raise scriptTimeLimit");
+    }
 
     /** Returns the default memory limit: an eighth of the heap, but at most 64 MiB. */
     public static long defaultMemoryBytes() {

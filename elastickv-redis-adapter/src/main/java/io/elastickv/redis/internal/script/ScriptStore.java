@@ -9,11 +9,14 @@ import io.elastickv.api.ScanCursor;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.NodeInternals;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 
 /**
  * Keeps the sources of scripts in hidden entries of the store, so that every node can run a script by its digest.
@@ -22,6 +25,9 @@ import java.util.concurrent.CompletableFuture;
  * <p>A source that {@code SCRIPT LOAD} has stored stays until {@code SCRIPT FLUSH}. A source that {@code EVAL} has
  * stored is under a separate key, and the node that stored the source deletes it once 500 other such scripts have been
  * used more recently. An application that generates a new script for every call therefore cannot fill the store.
+ *
+ * <p>A node forgets at a restart which sources it has stored. Before its first new source, the node therefore adopts
+ * all sources that {@code EVAL} has stored in the cluster, and treats them as its own.
  *
  * <p>A node that has found a script in the store trusts the finding for one second, so most calls need no lookup.
  */
@@ -32,14 +38,16 @@ final class ScriptStore {
     private static final String EVALUATED = PREFIX + "eval:";
     private static final int MAX_EVALUATED = 500;
     private static final int MAX_CONFIRMED = 4096;
-    private static final int FLUSH_PAGE = 64;
+    private static final int SCAN_PAGE = 64;
     private static final long TRUST_NANOS = 1_000_000_000;
 
     /** The time at which each script was last found in the store, least recently used first. */
     private final Map<String, Long> confirmedNanos = new LinkedHashMap<>(16, 0.75f, true);
 
-    /** The digests of the scripts that this node has stored for {@code EVAL}, least recently used first. */
+    /** The digests of the scripts that this node has stored or adopted for {@code EVAL}, least recently used first. */
     private final Map<String, String> evaluated = new LinkedHashMap<>(16, 0.75f, true);
+
+    private final AtomicBoolean adopted = new AtomicBoolean();
 
     /** Returns the key under which {@code SCRIPT LOAD} stores a script. */
     static Bytes loadedKey(String sha) {
@@ -68,16 +76,39 @@ final class ScriptStore {
         }
     }
 
-    /** Records that {@code EVAL} stores a script, and returns the key of the script to delete in exchange, if any. */
-    private synchronized Optional<Bytes> admit(String sha) {
+    /**
+     * Records that {@code EVAL} stores a script, and returns the keys of the scripts to delete in exchange. Up to two
+     * scripts are deleted, so that a surplus of adopted scripts shrinks.
+     */
+    private synchronized List<Bytes> admit(String sha) {
         evaluated.put(sha, sha);
-        if (evaluated.size() <= MAX_EVALUATED) {
-            return Optional.empty();
+        List<Bytes> evicted = new ArrayList<>();
+        while (evaluated.size() > MAX_EVALUATED && evicted.size() < 2) {
+            String oldest = evaluated.keySet().iterator().next();
+            evaluated.remove(oldest);
+            confirmedNanos.remove(oldest);
+            evicted.add(evaluatedKey(oldest));
         }
-        String oldest = evaluated.keySet().iterator().next();
-        evaluated.remove(oldest);
-        confirmedNanos.remove(oldest);
-        return Optional.of(evaluatedKey(oldest));
+        return evicted;
+    }
+
+    /** Adopts the scripts that {@code EVAL} has stored on any node, unless this node has done so already. */
+    private CompletableFuture<Boolean> adoptOnce(NodeInternals internals) {
+        if (!adopted.compareAndSet(false, true)) {
+            return CompletableFuture.completedFuture(true);
+        }
+        return forEachEntry(ScanCursor.START, internals, EVALUATED, key -> {
+                    adopt(nameOf(key).substring(EVALUATED.length()));
+                    return CompletableFuture.completedFuture(true);
+                })
+                .exceptionally(failure -> {
+                    adopted.set(false);
+                    return false;
+                });
+    }
+
+    private synchronized void adopt(String sha) {
+        evaluated.putIfAbsent(sha, sha);
     }
 
     private synchronized void forgetAll() {
@@ -105,42 +136,53 @@ final class ScriptStore {
     }
 
     /** Stores the script of an {@code EVAL} command, unless the store already has the script. */
-    CompletableFuture<Boolean> remember(AsyncKeyValueStore store, String sha, Bytes source) {
-        return exists(store, sha).thenCompose(found -> {
-            if (found) {
-                return CompletableFuture.completedFuture(true);
-            }
-            Optional<Bytes> evicted = admit(sha);
-            CompletableFuture<?> put = store.put(evaluatedKey(sha), source);
-            return CompletableFuture.allOf(put, evicted.isPresent() ? store.delete(evicted.get()) : put)
-                    .thenApply(done -> true);
-        });
+    CompletableFuture<?> remember(AsyncKeyValueStore store, NodeInternals internals, String sha, Bytes source) {
+        return exists(store, sha)
+                .thenCompose(found -> found
+                        ? CompletableFuture.completedFuture(null)
+                        : adoptOnce(internals).thenCompose(done -> add(store, sha, source)));
     }
 
-    /** Works like {@link #remember(AsyncKeyValueStore, String, Bytes)} for an {@code EVAL} inside {@code MULTI}. */
+    private CompletableFuture<Void> add(AsyncKeyValueStore store, String sha, Bytes source) {
+        List<CompletableFuture<?>> writes = new ArrayList<>();
+        writes.add(store.put(evaluatedKey(sha), source));
+        admit(sha).forEach(key -> writes.add(store.delete(key)));
+        return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new));
+    }
+
+    /**
+     * Works like {@link #remember(AsyncKeyValueStore, NodeInternals, String, Bytes)} for an {@code EVAL} inside
+     * {@code MULTI}.
+     */
     void remember(Transaction transaction, String sha, Bytes source) {
         if (source(transaction, sha).isEmpty()) {
             transaction.put(evaluatedKey(sha), source);
-            admit(sha).ifPresent(transaction::delete);
+            admit(sha).forEach(transaction::delete);
         }
     }
 
     /** Deletes all scripts of the cluster. */
     CompletableFuture<Boolean> flush(AsyncKeyValueStore store, NodeInternals internals) {
-        return flushFrom(ScanCursor.START, store, internals).whenComplete((done, failure) -> forgetAll());
+        return forEachEntry(ScanCursor.START, internals, PREFIX, store::delete)
+                .whenComplete((done, failure) -> forgetAll());
     }
 
-    private static CompletableFuture<Boolean> flushFrom(
-            ScanCursor cursor, AsyncKeyValueStore store, NodeInternals internals) {
-        return internals.scan(HiddenKeys.SETTING, cursor, FLUSH_PAGE).thenCompose(page -> {
-            CompletableFuture<?>[] deletions = page.keys().stream()
-                    .filter(key -> new String(HiddenKeys.nameOf(key), UTF_8).startsWith(PREFIX))
-                    .map(store::delete)
+    /** Applies an action to the keys of the entries whose names start with a prefix, one page of keys at a time. */
+    private static CompletableFuture<Boolean> forEachEntry(
+            ScanCursor cursor, NodeInternals internals, String prefix, Function<Bytes, CompletableFuture<?>> action) {
+        return internals.scan(HiddenKeys.SETTING, cursor, SCAN_PAGE).thenCompose(page -> {
+            CompletableFuture<?>[] actions = page.keys().stream()
+                    .filter(key -> nameOf(key).startsWith(prefix))
+                    .map(action)
                     .toArray(CompletableFuture<?>[]::new);
-            return CompletableFuture.allOf(deletions)
-                    .thenCompose(deleted -> page.isLast()
+            return CompletableFuture.allOf(actions)
+                    .thenCompose(done -> page.isLast()
                             ? CompletableFuture.completedFuture(true)
-                            : flushFrom(page.next(), store, internals));
+                            : forEachEntry(page.next(), internals, prefix, action));
         });
+    }
+
+    private static String nameOf(Bytes key) {
+        return new String(HiddenKeys.nameOf(key), UTF_8);
     }
 }

@@ -8,6 +8,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.internal.collection.SetValue;
 import io.elastickv.redis.SharedNode;
 import io.elastickv.redis.internal.resp.Reply;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
@@ -22,6 +23,7 @@ class ExecutionTest {
 
     private final Bytes key = Bytes.utf8(UUID.randomUUID().toString());
     private final CommandTable table = new CommandTable();
+    private Duration timeout = SharedNode.TIMEOUT;
 
     ExecutionTest() {
         table.add("add", 2).flags("write").runs(this::add);
@@ -32,6 +34,11 @@ class ExecutionTest {
         table.add("crash", 2).runs(in -> {
             add(in);
             throw new IllegalStateException("not an error reply");
+        });
+        table.add("endless", 1).runs(in -> {
+            while (true) {
+                in.checkTime();
+            }
         });
         table.add("script", 1)
                 .runs(in -> Reply.array(
@@ -58,7 +65,8 @@ class ExecutionTest {
                 .toList();
         Request request = new Request(steps, false, null, rules, Map.of());
         return SharedNode.node().store().transact(List.of(key), transaction -> {
-            Execution execution = new Execution(table, request, transaction, List.of(key), InstantSource.system());
+            Execution execution =
+                    new Execution(table, request, transaction, List.of(key), InstantSource.system(), timeout);
             Reply reply = execution.execute();
             execution.commit();
             return reply;
@@ -76,6 +84,13 @@ class ExecutionTest {
     @Test
     void aRequestWithManyHalfwayFailuresChangesNothing() {
         assertThat(run("", "add a" + "; fail b".repeat(17))).isInstanceOf(Reply.Failure.class);
+        assertThat(SharedNode.node().store().get(key)).isEmpty();
+    }
+
+    @Test
+    void aRequestEndsAtItsTimeoutAndChangesNothing() {
+        timeout = Duration.ofMillis(20);
+        assertThat(run("", "add a; endless").toString()).contains("ran longer than the timeout of 20 ms");
         assertThat(SharedNode.node().store().get(key)).isEmpty();
     }
 

@@ -136,17 +136,14 @@ public final class LuaScript implements CompiledScript {
     }
 
     private static CommandException refusal(LimitExceededException exceeded, ScriptLimits limits) {
-        return new CommandException(
-                switch (exceeded.limit()) {
-                    case TIME ->
-                        "ERR script exceeded the time limit of " + limits.time().toMillis()
-                                + " ms: not applied; do less work per script, or raise scriptTimeLimit";
-                    case MEMORY ->
-                        "ERR script exceeded the memory limit of " + limits.memoryBytes()
-                                + " bytes: not applied; use less data per script, or raise scriptMemoryLimit";
-                    case SHARED_MEMORY ->
-                        "TRYAGAIN the running scripts together exceeded the node's memory limit for scripts:"
-                                + " not applied; try again, or give the node a larger heap";
-                });
+        return switch (exceeded.limit()) {
+            case TIME -> limits.timeExceeded();
+            case MEMORY ->
+                new CommandException("ERR script exceeded the memory limit of " + limits.memoryBytes()
+                        + " bytes: not applied; use less data per script, or raise scriptMemoryLimit");
+            case SHARED_MEMORY ->
+                new CommandException("TRYAGAIN the running scripts together exceeded the node's memory limit for"
+                        + " scripts: not applied; try again, or give the node a larger heap");
+        };
     }
 }

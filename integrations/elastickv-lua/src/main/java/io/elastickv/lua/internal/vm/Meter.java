@@ -107,7 +107,7 @@ public final class Meter implements AutoCloseable {
         unfinished -= bytes;
     }
 
-    /** Reports memory outside the interpreter that stays in use until the run ends. */
+    /** Reports a change in the memory that the run holds outside the interpreter. The change may be negative. */
     public void retain(long bytes) {
         allocate(bytes);
         unfinished -= bytes;
