@@ -455,8 +455,8 @@ public interface KeyValueStore {
     Optional<Bytes> randomKey();
 
     /**
-     * Deletes all keys, including the entries of all maps. Each shard is cleared atomically, but the shards are cleared
-     * at different times.
+     * Deletes all keys, including all maps, sets, work queues and Redis databases. Each shard is cleared atomically,
+     * but the shards are cleared at different times.
      *
      * @throws OutcomeUnknownException if the operation failed after some of the keys may have been deleted
      */

@@ -2,14 +2,15 @@
  * Serves an Elastickv store to Redis clients. Start with {@link io.elastickv.redis.RedisAdapter}. The adapter depends
  * only on the module {@code elastickv-api}.
  *
- * <p>Replies and errors match Redis 7.0 in cluster mode byte for byte, with the following differences:
+ * <p>Replies and errors match Redis 7.0 byte for byte, with some differences. The manual lists all differences,
+ * including these:
  *
  * <ul>
  *   <li>Geospatial commands, HyperLogLog, Redis functions, {@code SORT}, {@code MONITOR}, client tracking, Redis
  *       replication and RDB files are not supported. Their commands return an error that names the feature.
  *   <li>Commands, transactions and scripts may use keys in different slots, and {@code SELECT} offers the databases 0
- *       to 15. {@code DEL}, {@code UNLINK}, {@code EXISTS} and {@code TOUCH} treat keys in different slots
- *       independently, unless the command is part of a transaction or a script.
+ *       to 15. Outside a transaction or a script, a very large {@code MGET}, {@code DEL} or {@code EXISTS} is not
+ *       atomic across slots.
  *   <li>A command on a whole database, such as {@code DBSIZE} or {@code FLUSHDB}, may start or end a transaction, but
  *       is not atomic with the transaction's other commands.
  *   <li>Every node accepts every command, so clients never receive {@code MOVED}. On every node, {@code DBSIZE},
@@ -21,13 +22,13 @@
  *       outcome unknown} means that the command may or may not have taken effect.
  *   <li>{@code WAIT} returns immediately, because an acknowledged write is already on a majority of its replicas. The
  *       reply is the number of replicas in that majority, not counting the leader.
- *   <li>{@code OBJECT ENCODING} and {@code OBJECT REFCOUNT} return the result that Redis would give if the value had
- *       just been set. {@code OBJECT IDLETIME} returns 0.
+ *   <li>For a string, {@code OBJECT ENCODING} and {@code OBJECT REFCOUNT} return the result that Redis would give if
+ *       the value had just been set. {@code OBJECT IDLETIME} returns 0.
  *   <li>{@code CLIENT SETINFO}, {@code CLIENT NO-TOUCH}, {@code CLUSTER MYSHARDID} and the fields {@code lib-name} and
  *       {@code lib-ver} of {@code CLIENT LIST} are taken from Redis 7.2, because clients use them.
- *   <li>If a connection pipelines commands, the commands on one key take effect in order. Commands on different keys
- *       may take effect in any order, but each command takes effect before its reply is sent. Adjacent commands with
- *       the same name and the same key may be executed as one operation.
+ *   <li>If the store fails to run a pipelined write, the adapter refuses the writes that wait behind it on the same
+ *       connection. Other clients therefore do not see those later writes without the earlier write.
+ *   <li>Scripts need the module {@code elastickv-lua} on the class path.
  * </ul>
  */
 @NullMarked
