@@ -33,6 +33,12 @@ public final class Glob {
 
     private static final long[] NO_SET = new long[0];
 
+    // All patterns share these elements, so that a long pattern needs only one reference for each of its bytes.
+    private static final Element STAR_ELEMENT = new Element(STAR, (byte) '*', NO_SET);
+    private static final Element ANY_ELEMENT = new Element(ANY, (byte) '?', NO_SET);
+    private static final Element[] EXACT_LITERALS = literals(false);
+    private static final Element[] CASELESS_LITERALS = literals(true);
+
     private final Element[] elements;
 
     private Glob(Element[] elements) {
@@ -47,11 +53,11 @@ public final class Glob {
             byte b = pattern[at];
             if (b == '*') {
                 if (elements.isEmpty() || elements.get(elements.size() - 1).kind != STAR) {
-                    elements.add(new Element(STAR, b, NO_SET));
+                    elements.add(STAR_ELEMENT);
                 }
                 at++;
             } else if (b == '?') {
-                elements.add(new Element(ANY, b, NO_SET));
+                elements.add(ANY_ELEMENT);
                 at++;
             } else if (b == '[') {
                 long[] set = new long[4];
@@ -61,11 +67,19 @@ public final class Glob {
                 if (b == '\\' && at + 1 < pattern.length) {
                     at++;
                 }
-                elements.add(literal(pattern[at], ignoreCase));
+                elements.add((ignoreCase ? CASELESS_LITERALS : EXACT_LITERALS)[pattern[at] & 0xff]);
                 at++;
             }
         }
         return new Glob(elements.toArray(Element[]::new));
+    }
+
+    private static Element[] literals(boolean ignoreCase) {
+        Element[] literals = new Element[256];
+        for (int b = 0; b < literals.length; b++) {
+            literals[b] = literal((byte) b, ignoreCase);
+        }
+        return literals;
     }
 
     private static Element literal(byte b, boolean ignoreCase) {
