@@ -157,9 +157,13 @@ class RedisContentionIT {
     }
 
     /**
-     * Sends a command so that it waits directly behind the transaction {@code change} in a key's queue, and returns the
-     * command's reply. To make both wait, the method first blocks the key with another transaction. The other nodes
-     * decline to run the command, so the command waits in the queue of {@code node} whichever node leads.
+     * Sends a Redis command so that it runs directly after the transaction {@code change}, and returns the command's
+     * reply. This method first occupies {@code key} with a transaction that waits, so that {@code change} and the
+     * command line up behind that transaction on {@code node}.
+     *
+     * <p>A Redis command would normally run on the key's leader, which may be another node. To keep the command on
+     * {@code node}, this method temporarily makes the other nodes decline all Redis commands that are forwarded to
+     * them.
      */
     private static String sendBehind(
             int node, Bytes key, Consumer<Transaction> change, RawClient client, String command) throws IOException {

@@ -13,9 +13,16 @@ import java.util.zip.CRC32C;
  * any other entry, backups include the entry, and {@code clear()} removes the entry. Scans, counts, slot views and
  * ordinary watches skip hidden entries. Writing a hidden entry needs cluster version 3.
  *
- * <p>Each hidden key belongs to one <em>space</em>, which is a byte that identifies the purpose of the entry. The
- * layout of a key is: an 8-byte prefix, the space, a 5-byte hash tag that selects the slot, the name, and a CRC32C of
- * all the bytes before it. The keys that store locks, watches and transactions have the same layout.
+ * <p>A hidden key has the same layout as the keys that store locks, watches and transactions. The key consists of these
+ * parts:
+ *
+ * <ul>
+ *   <li>A fixed prefix of 8 bytes.
+ *   <li>The <em>space</em>, one byte that identifies the purpose of the entry.
+ *   <li>A hash tag of 5 bytes, which is chosen so that the key falls into the desired slot.
+ *   <li>The name, which distinguishes the entry from the others in its space and slot.
+ *   <li>A CRC32C of all preceding bytes.
+ * </ul>
  */
 public final class HiddenKeys {
     /** Stands for the keys that are not hidden, in the methods of {@link NodeInternals} that accept a space. */

@@ -10,8 +10,9 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * A message of a topic or a Redis channel (ADR 0061). Each slot has one hidden key for messages. To publish a message,
- * a single commit puts the message under that key and deletes the key again. Only watches see the message.
+ * A message of a topic or a Redis channel (ADR 0061). To publish a message, a single commit writes the message to a
+ * hidden key, of which each slot has one, and deletes that key again. A read therefore never finds the message.
+ * Subscribers receive the message through a watch, which reports every write to the key.
  *
  * <p>The encoding consists of the format version, the kind, the length of the channel's name in four bytes, the name,
  * and the payload.
@@ -77,8 +78,9 @@ public record Message(Kind kind, Bytes channel, Bytes payload) {
     }
 
     /**
-     * Returns the prefix of the watch that makes shards report expired keys. No key has this prefix. While a shard has
-     * a watch on the prefix, the shard publishes an {@link Kind#EXPIRATION} message for each key that expires.
+     * Returns the key prefix that a node watches in order to turn on the reports of expired keys. The prefix
+     * deliberately matches no key, because the watch serves only as a switch. While such a watch is registered with a
+     * shard, the shard publishes an {@link Kind#EXPIRATION} message whenever a key of the application expires.
      */
     public static byte[] expirationSwitch() {
         byte[] prefix = UnsafeBytes.array(HiddenKeys.prefix(HiddenKeys.MESSAGE));

@@ -11,11 +11,16 @@ import org.jspecify.annotations.Nullable;
  * A B+tree in which each link also holds the number of entries under it, so that an entry can be found by its key or by
  * its position in O(log n). The root is stored in the collection's head, and every other node is a page.
  *
- * <p>A tree is either a map in the unsigned order of its keys, or a sequence that is addressed only by position. A
- * sequence should keep its data in the values, because prefixes of keys are copied into inner nodes.
+ * <p>A tree is used in one of two ways: as a map that is sorted by the unsigned bytes of its keys, or as a sequence
+ * whose entries are addressed only by position. A sequence should put its data into the entries' values and not into
+ * their keys. Splitting a node can copy a prefix of a key into the parent node, so data in the keys would waste space
+ * there.
  *
- * <p>The key of a link is a lower bound for the keys under the link. The key of a node's first link is ignored. An
- * entry that is larger than a page gets a leaf of its own.
+ * <p>An inner node consists of links to its children, and each link has a key that is at most the smallest key under
+ * that child. The key of a node's first link is ignored, because the first child takes all keys below the key of the
+ * second link.
+ *
+ * <p>An entry is never divided among pages. An entry that exceeds the normal size of a page gets a leaf of its own.
  */
 public final class CountedTree {
     /** The size above which a page is split. */

@@ -19,9 +19,13 @@ import org.jspecify.annotations.Nullable;
  * A hash table from fields to values that uses linear hashing. An operation on a field normally reads one page and
  * writes one page, whatever the size of the table, because the page is computed from the field's hash.
  *
- * <p>A table with n buckets numbers them from n to 2n - 1. In binary, a bucket's number is a 1 followed by the leading
- * bits that the hashes in the bucket share. The table grows by splitting bucket n into the buckets 2n and 2n + 1, and
- * shrinks by the reverse step. A table with one bucket keeps that bucket in the head.
+ * <p>Each bucket holds the fields whose hashes start with certain bits, and the bucket's number in binary is a 1
+ * followed by those bits. For example, a table with three buckets has bucket 3 (binary 11) for the hashes that start
+ * with 1, bucket 4 (100) for those that start with 00, and bucket 5 (101) for those that start with 01.
+ *
+ * <p>A table with n buckets always uses the bucket numbers n to 2n - 1. The table grows by splitting bucket n into the
+ * buckets 2n and 2n + 1, and shrinks by the reverse step. If there is only one bucket, that bucket is stored in the
+ * collection's {@link Head} instead of in a page.
  *
  * <p>A large entry is stored in a page of its own. The bucket then holds a link whose key is the field's hash.
  *

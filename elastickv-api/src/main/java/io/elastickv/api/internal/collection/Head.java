@@ -10,12 +10,14 @@ import java.util.zip.CRC32C;
 /**
  * Recognizes the head of a collection, which is the value that is stored under the collection's own key.
  *
- * <p>A head starts with a header: a magic number (8 bytes), the format (1), the type (1), the collection id (8), and a
- * CRC32C (4) of those bytes and the store key. Any value without a valid header is a string. Because the checksum
- * covers the key, the bytes of a head are a string when they are copied to another key.
+ * <p>The head of a collection is told apart from a string by a header. The header consists of a magic number (8 bytes),
+ * the format (1 byte), the type (1 byte), the collection id (8 bytes) and a CRC32C (4 bytes), and any value without a
+ * valid header is a string. The CRC32C is computed from the preceding bytes and from the key under which the value is
+ * stored. If a head's bytes are copied to another key, the checksum no longer matches, so the copy counts as a string.
  *
- * <p>A string that happens to start with a valid header for its own key is stored behind a second header, whose type is
- * {@link ValueType#STRING}.
+ * <p>An application's string may happen to start with bytes that are a valid header under the string's key. So that
+ * such a string is not mistaken for a collection, it is stored with an extra header of the type
+ * {@link ValueType#STRING} in front.
  */
 public final class Head {
     /** The length of the header. {@link #isHead}, {@link #typeOf} and {@link #idOf} read no further. */
@@ -94,8 +96,9 @@ public final class Head {
     }
 
     /**
-     * Returns the value that means under the key {@code to} what {@code value} means under the key {@code from}. The
-     * pages and the owner record of a collection are not changed.
+     * Converts a value that is stored under the key {@code from}, so that the value can be stored under the key
+     * {@code to}. A plain copy is not enough, because the checksum in a header depends on the key. This method does not
+     * change the other entries of a collection, that is, its pages and its owner record.
      */
     public static Bytes rekey(Bytes from, Bytes to, Bytes value) {
         if (typeOf(from, value) == ValueType.STRING) {

@@ -197,8 +197,9 @@ public final class Keyspace {
     }
 
     /**
-     * Returns the expiry of a key, without reading the value. The result is {@link Expiry.After} only if that expiry
-     * was set since the last flush, and {@link Expiry.Never} if the key does not exist.
+     * Returns the expiry of a key, without reading the value. The result is {@link Expiry.Never} if the key does not
+     * exist or does not expire, and is otherwise normally an absolute time. A relative expiry ({@link Expiry.After}) is
+     * returned only if it was set through this object and {@link #flush} has not yet written it to the transaction.
      */
     public Expiry expiry(Bytes key) {
         State state = state(key);

@@ -6,9 +6,10 @@ import java.util.Arrays;
  * A cursor over the entries of an encoded node. A node is an immutable byte array that is searched in place and changed
  * by copying the array with one range replaced.
  *
- * <p>A node starts with one byte for its height, which is 0 for a leaf. Each entry then consists of the key's length
- * times two, the value's length, the key and the value. The lowest bit of the first number is set if the entry is a
- * <em>link</em>. The value of a link is the number of a page and the number of entries that are stored under that page.
+ * <p>A node starts with one byte for its height, which is 0 for a leaf. Each entry that follows consists of two
+ * numbers, the key and the value. The first number is twice the key's length, plus 1 if the entry is a <em>link</em> to
+ * another page, and the second number is the value's length. The value of a link holds the number of that page and the
+ * count of the entries that are stored under the page.
  */
 final class Node extends Input {
     static final byte[] NO_BYTES = {};

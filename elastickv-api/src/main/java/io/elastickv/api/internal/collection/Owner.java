@@ -16,8 +16,10 @@ import java.util.List;
  * contains the collection's id. The record holds the store key of the collection's head, so that a background task can
  * find the pages of collections that were deleted, were overwritten or have expired.
  *
- * <p>The record also lists <em>detached</em> subtrees. A subtree is detached when a range that is too large to delete
- * in one transaction is removed from a tree. {@link #reclaim} deletes the pages of these subtrees later.
+ * <p>An owner record also lists the parts of a collection that are waiting to be deleted. Removing a long range of
+ * elements can free more pages than one transaction should delete. The transaction then deletes some of the pages,
+ * unlinks the remaining subtrees from the collection's tree, and lists these <em>detached</em> subtrees in the owner
+ * record. {@link #reclaim} deletes their pages later.
  */
 public final class Owner {
     private static final int FORMAT = 1;

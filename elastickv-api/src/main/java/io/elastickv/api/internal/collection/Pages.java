@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Caches the pages of one collection during one run of a function, and buffers the changes to those pages.
  *
- * <p>{@link #add} assigns even page numbers and never reuses a number. Odd numbers belong to the buckets of the
- * collection's {@link FieldTable}, which computes them from hashes.
+ * <p>Page numbers come from two sources, which cannot collide. {@link #add} hands out even numbers, and never reuses a
+ * number. The odd numbers are reserved for the buckets of the collection's hash table ({@link FieldTable}), which
+ * computes a bucket's page number from a field's hash.
  */
 final class Pages {
     /** The largest number of pages that are requested together. */

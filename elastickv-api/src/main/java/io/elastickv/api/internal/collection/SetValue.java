@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A set of byte strings. The members are the fields of a {@link FieldTable}, and have empty values.
  *
- * <p>Redis lists a small set of integers in numeric order, and applications have come to rely on that. A set does the
- * same as long as it has only ever held integers, and never more than the {@link Thresholds} allow.
+ * <p>Redis lists a small set of integers in numeric order, and applications have come to rely on that, so this class
+ * does the same. A set loses the numeric order when it gets a member that is not an integer, or when it grows beyond
+ * {@link Thresholds#setIntegers()} members. Removing those members again does not restore the order.
  */
 public final class SetValue {
     private final FieldTable table;

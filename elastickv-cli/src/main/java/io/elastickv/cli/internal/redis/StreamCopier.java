@@ -84,8 +84,9 @@ final class StreamCopier {
     }
 
     /**
-     * Returns the ID that follows the last row's ID, or null if there is no row or no greater ID. The ID is computed
-     * here because Redis before version 6.2 has no exclusive ranges.
+     * Returns the stream ID at which to continue after a reply of {@code XRANGE} or {@code XPENDING}, which is the
+     * reply's last ID plus one. Returns null if the reply is empty or ends with the greatest possible ID. The addition
+     * is needed because, before version 6.2, Redis cannot start a range just after a given ID.
      */
     private static @Nullable String idAfter(List<Object> rows) {
         if (rows.isEmpty()) {

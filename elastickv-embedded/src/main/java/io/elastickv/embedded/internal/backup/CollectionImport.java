@@ -32,8 +32,10 @@ import java.util.Map;
  *   <li>The head and the final owner record together, on the same condition. The collection now becomes visible.
  * </ol>
  *
- * <p>The marker is a hidden entry with an expiry time that the import keeps extending. If the marker is gone, the
- * import has ended, and the sweeper removes the provisional owner records together with their pages.
+ * <p>The import's <em>marker</em> is a hidden entry that shows that the import is still running. The marker has an
+ * expiry time, which the import keeps extending, so the marker disappears even if the importing node dies. Once the
+ * marker is gone, the background task that frees unused pages removes the pages and the provisional owner records of
+ * the collections that the import did not finish.
  */
 final class CollectionImport implements AutoCloseable {
     private static final Duration MARKER_LIFETIME = Duration.ofMinutes(5);
@@ -79,8 +81,9 @@ final class CollectionImport implements AutoCloseable {
     }
 
     /**
-     * Takes over an entry of the backup if the entry is a head with pages, a page or an owner record. The caller must
-     * pass all entries to this method before calling {@link #finish}.
+     * Returns whether this class is responsible for restoring an entry of the backup, and if so, prepares to restore
+     * the entry. This class restores all entries of the collections that have pages: their heads, their pages and their
+     * owner records. The caller must pass every entry of the backup to this method before calling {@link #finish}.
      *
      * @return false if the caller must write the entry itself
      */

@@ -10,13 +10,15 @@ import java.util.List;
  * that a replica keeps in memory for one caller, and is not replicated. The result is a {@link KeyWaitAnswer}. Requires
  * cluster version 3.
  *
- * <p>A query with additions is answered at once. A query without additions is a poll, which the replica holds back
- * until a key changes or about a second has passed.
+ * <p>The replica answers at once if the query adds keys to the wait set, that is, if {@code added} is not empty. A
+ * query that adds no keys is a <em>poll</em>. The replica delays its answer to a poll until one of the awaited keys
+ * changes or about a second has passed.
  *
  * @param slot the first slot that the wait set covers
  * @param setId the random number that identifies the wait set
- * @param sequence in a query with additions, the number of the query, starting with 1 for the query that creates the
- *     wait set. In a poll, the number of the last query with additions that was answered.
+ * @param sequence a counter by which the replica notices that it has missed added keys. The queries that add keys are
+ *     numbered from 1, and query 1 creates the wait set. A query that adds no keys (a poll) repeats the number of the
+ *     last adding query that was answered.
  * @param added the keys to add
  * @param received the tickets of the changed keys that the answer to the previous poll listed
  */

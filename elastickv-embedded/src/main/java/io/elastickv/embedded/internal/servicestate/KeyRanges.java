@@ -18,8 +18,9 @@ public final class KeyRanges {
     }
 
     /**
-     * Returns the keys that a request may access. The result is empty if the bounds include system keys, unless the
-     * bounds lie within the keys of work queues.
+     * Returns the range of keys that a request with the given bounds may access. Requests must not reach the system
+     * keys, which Elastickv uses internally, so bounds that overlap those keys yield an empty range. The system keys
+     * that store work queues are an exception: bounds that lie entirely within them are allowed.
      */
     public static KeyInterval accessible(KeyBounds bounds) {
         KeyInterval keys = new KeyInterval(bounds.from(), bounds.to());

@@ -16,9 +16,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The keys for whose change other nodes are waiting at this replica (ADR 0058). The keys are grouped in wait sets,
- * normally one for each waiting node. The wait sets are not replicated and never affect a command. A caller whose wait
- * set is lost sends its keys again. Only the apply thread may use this class.
+ * Records which keys other nodes are waiting for at this replica, so that the nodes can be notified when a key changes
+ * (ADR 0058). Each waiting node normally has one list of keys here, called a wait set. Wait sets are not replicated,
+ * and never influence the result of a command. If a node's wait set is lost, the node sends its keys again. Only the
+ * thread that applies commands may use this class.
  */
 public final class KeyWaits {
     /** A wait set is dropped after this time without a query. A waiting caller polls about once per second. */

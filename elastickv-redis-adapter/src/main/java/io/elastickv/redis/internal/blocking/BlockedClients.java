@@ -29,13 +29,15 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the blocking commands of one adapter waiting until their keys have data. Thread-safe.
  *
- * <p>A command first makes one attempt at the leader. An attempt that finds no data returns the versions of the keys,
- * and the command joins one {@link WaitLine} for each key. A line sleeps until its key has a different version, so a
- * write between the attempt and the start of the sleep is not missed.
+ * <p>A blocking command, such as {@code BLPOP}, first runs once at the leader. If the command finds no data, the leader
+ * returns the version of each key, and the command joins a queue of waiting commands ({@link WaitLine}) for each key.
+ * The queue waits until the key's version differs from the version that had no data. A write is therefore noticed even
+ * if it happens before the waiting has begun.
  *
- * <p>When a line wakes up, only its first command makes a new attempt. If the attempt succeeds, the next command
- * follows. The first attempt that finds no data puts the line back to sleep. Pushing one element therefore causes at
- * most two attempts on a node, regardless of the number of waiting clients.
+ * <p>When a key changes, only the first command in the queue of commands that wait for the key runs again. If that
+ * command gets data, the next command runs, and so on. As soon as a command finds no data, the whole queue waits for
+ * the next change. Pushing one element therefore runs at most two waiting commands on a node, regardless of the number
+ * of waiting clients.
  *
  * <p>Only the single thread of the executor changes the state.
  */
@@ -109,8 +111,9 @@ public final class BlockedClients {
     }
 
     /**
-     * Ends the wait of a client, for {@code CLIENT UNBLOCK}. If the client's command has not finished its first
-     * attempt, the result of that attempt decides whether the client counts as waiting.
+     * Ends the wait of a client, for {@code CLIENT UNBLOCK}. If the client's blocking command is still checking its
+     * keys for the first time, this method awaits the outcome. The client is then unblocked only if the command found
+     * no data and began to wait.
      *
      * @param error the reply for the client, or null to reply as if the timeout had expired
      * @return a future that tells whether the client was waiting and was ended by this call
@@ -134,8 +137,9 @@ public final class BlockedClients {
     }
 
     /**
-     * Abandons all waiting commands. The returned future completes when the attempts in flight have ended, so that the
-     * elements that they removed can still be sent to the clients, or at the latest after {@code patience}.
+     * Abandons all waiting commands. A command that is trying to pop an element right now may already have removed the
+     * element, and must still be able to send it to the client. The returned future therefore completes only when all
+     * such attempts have ended, or after {@code patience} at the latest.
      */
     public CompletableFuture<Void> close(Duration patience) {
         return onExecutor(() -> {
@@ -215,8 +219,10 @@ public final class BlockedClients {
         for (int i = 0; i < result.keys().size(); i++) {
             WaitLine.Id id = new WaitLine.Id(result.keys().get(i), waiter.request.demand());
             WaitLine line = lines.get(id);
-            // An existing line needs no update. Either the line is awake, or the line sleeps on a version that had no
-            // data and wakes up as soon as the key has any other version.
+            // If other commands already wait for this key, the new command just joins their line, and the key version
+            // that it saw is not needed. Either the line's first command is about to check the key or is checking it,
+            // or the line is waiting for the key to change from a version that had no data. In both cases, new data
+            // will be noticed.
             if (line == null) {
                 line = new WaitLine(id);
                 lines.put(id, line);
@@ -236,8 +242,10 @@ public final class BlockedClients {
     }
 
     /**
-     * Handles an attempt that the store could not run. A command that is already waiting continues to wait if the
-     * attempt certainly had no effect. Any other failure goes to the client, because an element may have been removed.
+     * Handles a failure of the store during an attempt to run a blocking command. If the command was already blocked
+     * and the failure proves that the attempt had no effect, the command keeps waiting. In all other cases, the client
+     * receives an error. In particular, an attempt with an unknown outcome must be reported, because it may have
+     * removed an element.
      */
     private void failed(Waiter waiter, @Nullable WaitLine woken, Throwable failure) {
         Throwable cause = failure;
@@ -305,8 +313,9 @@ public final class BlockedClients {
             return;
         }
         Waiter first = line.waiters.first();
-        // If the first command is busy with another key, the end of that attempt calls this method again. If its client
-        // has hung up, a call of hangUp is pending, which removes the command and calls this method again.
+        // Two cases can be skipped here without stalling the line, because this method will be called again. If the
+        // line's first command is already trying to get data from another of its keys, the call comes when that attempt
+        // ends. If that command's client has disconnected, the call comes when hangUp() removes the command.
         if (line.isAwake() && !first.attempting && !closed && !first.request.hungUp()) {
             attempt(first, line);
         }

@@ -45,8 +45,9 @@ public final class BlockingCall implements BlockingRequest {
     }
 
     /**
-     * Returns the {@linkplain #demand() demand} of a call. All pops of one type compete for the same elements, and so
-     * do the consumers of one stream group. Each {@code XREAD} has its own position in the stream.
+     * Returns a name for the data that a call waits for, so that calls which compete for the same data get the same
+     * name (see {@link #demand()}). A pop is named after its data type, such as list, and {@code XREADGROUP} after its
+     * consumer group. {@code XREAD} is named after its client, because each reader has its own position in the stream.
      */
     private static String demandOf(Call call, CommandSpec spec) {
         if (!isStream(spec)) {
@@ -91,8 +92,9 @@ public final class BlockingCall implements BlockingRequest {
     }
 
     /**
-     * Returns the arguments of a pop from several keys, reduced to one key. A pop that has waited looks only at the key
-     * that has changed, and leaving out the other keys keeps the transaction within one slot.
+     * Returns the arguments of a pop from several keys, with all keys except {@code name} removed. For example,
+     * {@code BLPOP a b 0} becomes {@code BLPOP b 0}. A blocked pop that is woken by a change of one key looks only at
+     * that key, and leaving out the other keys keeps its transaction within one slot.
      */
     private byte[][] withOnlyKey(byte[] name) {
         byte[][] all = call.arguments();

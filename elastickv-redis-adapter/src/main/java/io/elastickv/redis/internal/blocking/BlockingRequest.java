@@ -16,8 +16,10 @@ public interface BlockingRequest {
     List<Bytes> keys();
 
     /**
-     * Returns a name for the data that the command waits for. Two commands may have the same demand only if a key that
-     * has nothing for one of the commands also has nothing for the other command.
+     * Returns a name for the kind of data that the command waits for, such as the elements of a list. Commands that
+     * wait for the same key and return the same name share a queue. If the first command in that queue finds no data,
+     * the others are not tried. Two commands may therefore return the same name only if, whenever one of them finds
+     * nothing in a key, the other would find nothing either.
      */
     String demand();
 

@@ -21,8 +21,9 @@ final class WaitLine {
     final Id id;
     final NavigableSet<Waiter> waiters = new TreeSet<>(Comparator.comparingLong(waiter -> waiter.arrival));
     /**
-     * The commands that arrived while the line was awake. Their first attempt is delayed, so that they do not take the
-     * elements that are meant for the commands in the line.
+     * The new commands that arrived while the commands in this line were being served. A new command does not run until
+     * the line has become empty or has gone back to waiting. Otherwise, the new command could take an element ahead of
+     * the commands that have waited longer.
      */
     final List<Waiter> newcomers = new ArrayList<>();
 

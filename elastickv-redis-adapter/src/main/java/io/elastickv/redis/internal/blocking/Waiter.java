@@ -35,8 +35,9 @@ final class Waiter {
     boolean attempting;
 
     /**
-     * The reply to send if the attempt in flight finds no data, or null if the command should then continue to wait. A
-     * timeout must not end a command during an attempt, because the attempt may already have removed an element.
+     * A reply that has been postponed, or null if there is none. If a command is told to end while it is trying to get
+     * data, for example by its timeout, that attempt may already have removed an element, which must not be lost. The
+     * reply that ends the command is therefore kept here, and is sent only if the attempt gets no data.
      */
     @Nullable
     Reply ending;

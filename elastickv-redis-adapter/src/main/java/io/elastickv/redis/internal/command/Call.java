@@ -39,8 +39,9 @@ public abstract class Call extends Arguments {
     }
 
     /**
-     * Runs a {@link DataCommand} at the leader on behalf of this call, without completing the call. The future fails
-     * with the store's exception if the store fails. May be called from any thread until the call has a reply.
+     * Runs a {@link DataCommand} at the leader for this call's client, and returns the command's reply instead of
+     * sending it. The caller must still complete this call, and may first run further commands. If the store fails, the
+     * future fails with the store's exception. May be called from any thread until this call has a reply.
      *
      * @param command the command name and the arguments, which may differ from those of this call
      * @param wokenBy the value for {@link Invocation#wokenBy()}
@@ -58,8 +59,9 @@ public abstract class Call extends Arguments {
     }
 
     /**
-     * Returns a call that {@link CommandUnits} has combined with other calls to its connection, which then runs the
-     * call alone. The call must not have had any effect. May be called from any thread, instead of completing the call.
+     * Asks this call's connection to run the call again on its own, after {@link CommandUnits} could not run it
+     * together with other calls. The combined run must not have applied this call. This method may be called from any
+     * thread, and takes the place of completing the call.
      */
     public void runSeparately() {
         throw new UnsupportedOperationException("only the commands of a pipeline are combined");

@@ -107,10 +107,13 @@ public final class CommandRunner {
     }
 
     /**
-     * Returns a future that completes when {@link #supportsCollections()} can be trusted. A node that has just started
-     * does not know the cluster's version yet. Unless an upgrade is evidently incomplete, this method then waits for an
-     * operation on hidden keys, which the store delays until the version is known. The future fails if the cluster is
-     * unavailable.
+     * Returns a future that completes when the result of {@link #supportsCollections()} can be trusted. That result may
+     * be wrongly false on a node that has just started, because the node does not know the cluster's version yet. The
+     * future fails if the cluster is unavailable.
+     *
+     * <p>If the cluster's upgrade status shows that the upgrade to version 3 is on hold or that a node runs an older
+     * release, false is the right result and no further waiting is needed. In the other cases, this method waits by
+     * counting hidden keys, an operation that the store delays until the version is known.
      */
     public CompletableFuture<?> whenVersionKnown() {
         NodeInternals node = internals;

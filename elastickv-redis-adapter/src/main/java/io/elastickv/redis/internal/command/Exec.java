@@ -18,8 +18,9 @@ import java.util.concurrent.CompletableFuture;
  * <ul>
  *   <li>The data commands run atomically at the leader, as one request.
  *   <li>Commands that affect only the connection or the adapter, such as {@code SELECT}, run when {@code EXEC} arrives.
- *   <li>Commands on a whole database, such as {@code FLUSHDB}, cannot be part of a store transaction. They run before
- *       or after the data commands, depending on their position.
+ *   <li>Commands on a whole database, such as {@code FLUSHDB}, cannot be part of a store transaction. Such a command
+ *       runs before the store transaction if the client queued it before the first command on keys, and otherwise after
+ *       that transaction.
  * </ul>
  */
 public final class Exec implements Handler {

@@ -267,8 +267,10 @@ final class Execution {
     }
 
     /**
-     * Records that a command has set the expiry of a key. The store decides at the commit whether an absolute time has
-     * passed. Only if a later command of the request uses the key, {@link #removeIfExpired} has to decide earlier.
+     * Records that a command has set the expiry of a key. An absolute expiry time may already lie in the past, which
+     * the store normally detects when the request commits. However, a later command of the same request must already
+     * see such a key as deleted. This method therefore remembers the key, so that {@link #removeIfExpired} can check
+     * the time if a later command uses the key.
      */
     void expirySet(Bytes key, Expiry expiry) {
         if (expiry instanceof Expiry.At) {

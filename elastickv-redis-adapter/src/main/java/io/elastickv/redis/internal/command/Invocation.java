@@ -60,8 +60,10 @@ public final class Invocation extends Arguments {
     }
 
     /**
-     * Returns the store's transaction. The transaction does not show the changes in {@link #keyspace()}. A write to the
-     * transaction is kept even if the command fails, so prefer to write through the keyspace.
+     * Returns the store transaction that underlies {@link #keyspace()}. The keyspace buffers its changes until the end
+     * of the request, so reads through the transaction do not see those changes. Prefer to write through the keyspace:
+     * if the command fails with an exception, its writes to the keyspace are discarded, but its direct writes to the
+     * transaction are kept.
      */
     public Transaction transaction() {
         return execution.transaction();
@@ -168,8 +170,10 @@ public final class Invocation extends Arguments {
     }
 
     /**
-     * Runs a command for a script. If the command is refused or fails, the result is an error reply. Any exception from
-     * this method ends the whole run, so the script must not be able to catch the exception.
+     * Runs a Redis command that a script has called. If the command is refused or fails in an ordinary way, such as
+     * with {@code WRONGTYPE}, this method returns an error reply. An exception instead means that the whole run of the
+     * script must end, for example because the store has failed. The caller must therefore not let the script catch the
+     * exception.
      *
      * @param withResp3 whether the script expects the reply in the shape of RESP3
      * @param readOnly whether to refuse commands that write

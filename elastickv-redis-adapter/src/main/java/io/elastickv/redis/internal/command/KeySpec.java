@@ -48,8 +48,9 @@ record KeySpec(String keyword, int first, int last, int step, int limit, boolean
     }
 
     /**
-     * Returns the indexes of the keys. If the keyword is missing or the number of keys is invalid, the result is empty,
-     * and the command itself has to report the error.
+     * Returns the indexes of the arguments that are keys. The result is empty if the arguments lack the keyword that
+     * precedes the keys (such as {@code STREAMS} in {@code XREAD}), or if the argument that gives the number of keys is
+     * invalid. The command itself has to report these errors.
      */
     int[] indexes(byte[][] arguments) {
         int from = keyword.isEmpty() ? first : afterKeyword(arguments);

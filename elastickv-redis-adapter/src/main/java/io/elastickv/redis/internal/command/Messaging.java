@@ -23,8 +23,9 @@ public interface Messaging {
     Outbox open(Transaction transaction);
 
     /**
-     * Returns whether keyspace notifications are enabled. If they are, commands that write do not take their shortcuts,
-     * because only a {@link DataCommand} reports events. This method is called on event loops and must be fast.
+     * Returns whether keyspace notifications are enabled. If they are, a command such as {@code SET} must run as a
+     * {@link DataCommand} instead of as a faster plain write to the store, because only a {@code DataCommand} produces
+     * notifications. This method is called on event loops and must be fast.
      */
     boolean notifies();
 

@@ -71,9 +71,14 @@ public final class Multi {
     }
 
     /**
-     * Checks that the queued commands can run in their order. A command on a whole database runs outside the store's
-     * transaction, so it cannot stand between two data commands. A flush cannot precede the data commands either if
-     * keys are watched, because the flush would take effect even if a watched key had changed.
+     * Checks that a command may be queued at this position of the {@code MULTI} block. The commands on keys run
+     * together in one store transaction, and a command on a whole database, such as {@code DBSIZE}, runs outside that
+     * transaction. A command on a whole database can therefore come before or after the commands on keys, but not
+     * between them.
+     *
+     * <p>While keys are watched, {@code FLUSHDB} and {@code FLUSHALL} must not come before the commands on keys. The
+     * watched keys are checked only in the store transaction, so an earlier flush would take effect even if a watched
+     * key had changed.
      */
     private void checkPosition(QueuedCommand command) {
         CommandSpec spec = command.spec();

@@ -77,8 +77,9 @@ final class NumberCommands {
             } else if (Failures.cause(failure) instanceof InvalidRequestException invalid
                     && (invalid.reason() == InvalidRequestException.Reason.INTEGER_OVERFLOW
                             || invalid.reason() == InvalidRequestException.Reason.NOT_AN_INTEGER)) {
-                // If the sum overflows, some of the increments may still succeed. If the value is not an integer, the
-                // error depends on the type of the value. The data command decides both cases.
+                // The combined increment failed, so run the commands individually at the leader to get the right reply
+                // for each. After an overflow, the first few increments may still fit. If the stored value is not an
+                // integer, the right error depends on whether the key holds a string or a collection.
                 first.runner().runAll(calls);
             } else {
                 calls.forEach(call -> call.fail(failure));

@@ -17,10 +17,13 @@ import org.jspecify.annotations.Nullable;
  * Answers consecutive {@code GET} commands of a connection as if they had run one after another, but reads their keys
  * in parallel. Thread-safe.
  *
- * <p>The keys are read twice. A key with the same version in both reads had that version at the moment between the two
- * reads. All commands up to the first changed key can therefore be answered as of that moment, and the changed key is
- * answered from the second read. The remaining keys are read again. Each read answers at least one command, so
- * concurrent writers cannot starve a reader, and a reader locks nothing.
+ * <p>A parallel read may see the keys at different moments, so the keys are read twice unless the store reports that
+ * the read was atomic. A key that has the same version in both reads also had that version at the moment between the
+ * reads. For example, if only C differs for the keys A, B, C and D, then A and B are answered as of that moment, and C
+ * is answered from the second read. D is read again, because its answer must not be older than the answer for C.
+ *
+ * <p>Each read of the keys answers at least one {@code GET}, so concurrent writers cannot starve a reader. A reader
+ * locks nothing.
  */
 final class OrderedGets implements SharedRounds.Operation<OrderedGets.Run, MultiGetResult> {
 

@@ -218,8 +218,10 @@ final class StringCommands {
     }
 
     /**
-     * Reads the keys of {@code MGET} with plain reads. If the store could not read all keys at the same moment, a
-     * second read confirms that no key has changed. The command needs a transaction if a key has changed or is absent.
+     * Answers {@code MGET} without a transaction where possible. If the store could not read all keys atomically, this
+     * method reads them a second time, and unchanged versions prove that the values existed together. The command runs
+     * in a transaction instead if a version has changed, or if a key is absent and thus has no version to compare.
+     * These checks are skipped if the request is too large for a transaction, or if cluster version 3 is not active.
      */
     private static void mGetDirectly(Call call) {
         List<Bytes> keys = new ArrayList<>(call.size() - 1);

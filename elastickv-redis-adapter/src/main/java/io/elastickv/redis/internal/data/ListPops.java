@@ -140,8 +140,9 @@ final class ListPops {
         if (source == null) {
             return Replies.NULL;
         }
-        // The destination is opened before the pop. If both keys are the same and the list has one element, opening the
-        // emptied list afterwards would create a new list without the expiry.
+        // Look up the destination list before popping from the source, because both may be the same list. Popping the
+        // only element would delete that list, and a later lookup would create a new list that lacks the old list's
+        // expiry.
         Bytes destinationKey = in.key(2);
         ListValue destination = ListValue.findOrCreate(in.keyspace(), destinationKey);
         byte[] element = source.pop(fromLast);

@@ -96,8 +96,9 @@ final class Pops {
     }
 
     /**
-     * Applies {@code pop} to the first key that exists, or blocks if no key exists. A command that has already waited
-     * considers only the key that has changed, and continues to wait if that key now has another type.
+     * Applies {@code pop} to the first of the keys that exists, or blocks if none exists. When a blocked command runs
+     * again because one of its keys has changed, this method looks only at that key. If the key does not hold a value
+     * of the given {@code type}, the command keeps waiting instead of failing.
      */
     static Reply fromFirstOrBlock(
             Invocation in, List<Bytes> keys, ValueType type, long timeoutMillis, Function<Bytes, Reply> pop) {

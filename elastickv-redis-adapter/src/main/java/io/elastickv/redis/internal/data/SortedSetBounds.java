@@ -52,9 +52,13 @@ enum SortedSetBounds {
     }
 
     /**
-     * Returns the number of members before the given bytes, including an equal member if {@code afterEqual} is true.
-     * Redis defines this order only for equal scores, but also answers correctly if the scores rise with the members. A
-     * binary search over the positions gives the same answer in that case.
+     * Returns the number of members that are less than {@code member} when their bytes are compared. If
+     * {@code afterEqual} is true, a member that equals {@code member} is counted too.
+     *
+     * <p>Redis specifies lexicographic ranges only for sorted sets in which all scores are equal. In practice, Redis
+     * also answers correctly if sorting by score happens to sort the members by their bytes, as with {@code a} at score
+     * 1 and {@code b} at score 2. To match Redis for such sets, this method uses a binary search over the positions if
+     * the scores differ.
      */
     private static long countBefore(SortedSetValue set, byte[] member, boolean afterEqual) {
         long low = 0;

@@ -35,8 +35,9 @@ public sealed interface Reply {
     record Push(List<Reply> items) implements Reply {}
 
     /**
-     * The result of a blocking command that found nothing to return. The adapter waits until one of the keys changes,
-     * and then runs the command again. If this reply is written, the client receives {@code onTimeout}.
+     * The result of a blocking command that found nothing to return. The adapter normally does not send this result to
+     * the client, but waits until one of the keys changes and then runs the command again. If the result is sent to a
+     * client nevertheless, it is encoded as the reply {@code onTimeout}.
      *
      * @param keys the store keys to wait for
      * @param versions the version of each key that the command saw, or 0 for an absent key

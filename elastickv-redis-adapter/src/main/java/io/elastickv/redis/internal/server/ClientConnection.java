@@ -165,9 +165,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     }
 
     /**
-     * Returns whether the connection can read on while a command waits for data. Reading is the only way to notice that
-     * the client has disconnected. If too much input has accumulated, reading stops and the connection is closed as
-     * soon as the command actually blocks, so that a client that has left cannot consume an element.
+     * Returns whether the connection may keep reading input while a blocking command, such as {@code BLPOP}, is
+     * unfinished. The result is false once the buffered input exceeds {@code maxUnreadBytes}.
+     *
+     * <p>A connection that has stopped reading cannot notice that its client has disconnected, so a blocked command
+     * could pop an element that nobody receives. If the input exceeds the limit and the command has begun to wait for
+     * data, this method therefore also closes the connection.
      */
     private boolean canBufferMore() {
         if (received == null || received.readableBytes() <= server.maxUnreadBytes()) {

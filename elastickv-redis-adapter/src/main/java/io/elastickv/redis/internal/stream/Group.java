@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  * group, OWNED, consumer number, entry ID    (empty)
  * </pre>
  *
- * Each list that a command needs is therefore one range of the tree, and the tree gives the length of a range in
- * logarithmic time.
+ * With this key layout, related records are adjacent in the tree. For example, the consumers of a group form one range
+ * of keys, and so do the pending entries of one consumer. The tree can count the records in such a range in logarithmic
+ * time.
  */
 final class Group {
 

@@ -188,8 +188,10 @@ final class Stream {
     }
 
     /**
-     * Returns how many entries were ever added with an ID up to {@code id}, or {@link #UNKNOWN}. As in Redis, the
-     * number is known only at the two ends of the stream.
+     * Returns how many entries had been added to the stream up to and including the ID {@code id}, counting entries
+     * that were removed later. As in Redis, the number is computed only at the two ends of the stream: for the last ID
+     * that was added, and for IDs up to that of the oldest remaining entry. The second case also requires that
+     * {@code XDEL} has left no gap in the stream. If the number cannot be computed, the result is {@link #UNKNOWN}.
      */
     long addedUpTo(StreamId id) {
         if (entriesAdded == 0 || id.equals(lastId) || (size() == 0 && id.isBefore(lastId))) {

@@ -101,8 +101,9 @@ public final class NodeFunctions implements Functions {
     }
 
     /**
-     * Calls a transaction function for a built-in service that limits the number of its calls itself, so a busy node
-     * does not refuse the call. The future completes on any thread, including an event loop.
+     * Calls a transaction function, and bypasses the check with which this node refuses asynchronous calls when it is
+     * busy. This method is for built-in services, such as work queues, that already limit how many calls they have in
+     * flight. The future completes on any thread, including an event loop.
      */
     public CompletableFuture<Bytes> callDirectly(String name, List<Bytes> keys, Bytes argument, Duration timeout) {
         return Futures.guarded(

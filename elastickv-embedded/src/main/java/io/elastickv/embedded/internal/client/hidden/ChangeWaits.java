@@ -46,8 +46,9 @@ final class ChangeWaits {
     private static final long RESEND_PAUSE_NANOS = 25_000_000L;
 
     /**
-     * The leader is not told about cancelled waits. Instead, the wait set is replaced once the cancelled waits
-     * outnumber the live waits by this amount.
+     * The number by which the cancelled waits at a shard may exceed the active waits before this node cleans up. The
+     * node does not tell the shard's leader when a caller stops waiting for a key, so cancelled waits accumulate at the
+     * leader. To clean up, the node starts a new wait set that contains only the active waits.
      */
     private static final int MAX_EXTRA_CANCELLED = 1_024;
 
@@ -261,8 +262,10 @@ final class ChangeWaits {
     }
 
     /**
-     * Moves the waits of a wait set to a new wait set, which sends all keys after a pause. The slots after
-     * {@code lastSlot} belong to another shard and get a second new wait set.
+     * Replaces a wait set (the keys that this node waits for at one shard's leader) with a new one, and sends all its
+     * keys to the leader again after {@code pauseNanos}. If the old wait set extends beyond {@code lastSlot}, for
+     * example after a split, the later slots belong to another shard. The keys in those slots go into a separate new
+     * wait set.
      */
     private void replace(WaitSet old, int lastSlot, long pauseNanos, List<Runnable> effects) {
         List<WaitSet> parts = new ArrayList<>(List.of(new WaitSet(old.firstSlot, lastSlot)));

@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
  * Removes the pages that collections no longer need, on the shards that this node leads (ADR 0058). Deleting a
  * collection removes only its head, so the sweeper looks for owner records whose head is gone. Thread-safe.
  *
- * <p>The sweeper works in rounds. Each round examines a bounded number of owner records, and the next round starts only
- * after the removals of the previous round have ended. A shard is skipped while it has applied no command since a
- * complete scan found nothing to do.
+ * <p>The sweeper works in rounds, each of which checks a limited number of collections for unused pages. A round starts
+ * only after the removals of the previous round have ended. If a complete scan of a shard finds nothing to remove, the
+ * sweeper skips that shard until the shard applies another command.
  */
 public final class PageSweeper {
     private static final Logger LOG = LoggerFactory.getLogger(PageSweeper.class);

@@ -68,9 +68,12 @@ public final class StoreInternals implements NodeInternals {
     }
 
     /**
-     * Deletes the visible keys page by page, with commands that every cluster version understands. The store's
-     * {@code clear()} would be faster but is not safe. A node that has just started may not know yet that cluster
-     * version 3 is active, and {@code clear()} would then also delete the hidden keys.
+     * Deletes all keys that are not hidden, by scanning them and deleting them in batches. This method is used while
+     * this node does not know cluster version 3 to be active, so it uses only commands that every version understands.
+     *
+     * <p>The store's {@code clear()} would be faster, but also deletes hidden keys, such as those of work queues.
+     * Hidden keys exist only from cluster version 3 on, but a node that has just started may not have learned yet that
+     * this version is active.
      */
     private CompletableFuture<@Nullable Void> deleteVisibleKeys(ScanCursor cursor) {
         return store.async()

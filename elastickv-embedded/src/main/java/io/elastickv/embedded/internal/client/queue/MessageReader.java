@@ -21,8 +21,9 @@ final class MessageReader {
     /**
      * Returns the messages by ID, and omits the messages that have been deleted.
      *
-     * @param leasedUntilNanos the time until which no other consumer can have received the messages. After that time,
-     *     another consumer may have acknowledged a message, so the leader is asked whether the messages still exist.
+     * @param leasedUntilNanos the earliest time at which the visibility timeout of these messages can end. After that
+     *     time, another consumer may have received and acknowledged a message, so the local copies are ignored and the
+     *     messages are read from the leader.
      */
     static CompletableFuture<Map<Long, Bytes>> read(
             Store store, QueueKeys keys, List<Long> ids, long leasedUntilNanos) {

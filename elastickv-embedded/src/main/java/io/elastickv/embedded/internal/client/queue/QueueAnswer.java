@@ -7,8 +7,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of the queue function. The result contains no messages, so it always fits the size limit for the results
- * that are stored for repeated calls.
+ * The result of the function that runs a queue's operations at the leader. The cluster stores a function's result in
+ * order to answer a retry of the call, and limits the size of stored results. This result always fits that limit,
+ * because it identifies the delivered messages but does not include their contents.
  *
  * @param ids the ID of each enqueued message
  * @param settled for each settlement, whether its receipt was still valid

@@ -27,8 +27,9 @@ import org.jspecify.annotations.Nullable;
  * time, and the operations that arrive meanwhile share the next call. An instance exists only while it has work.
  * Thread-safe. Futures complete on any thread, but never while this object's lock is held.
  *
- * <p>Every call asks for messages for the waiting consumers. If the queue is empty, no further call is made for these
- * consumers until the queue's head changes or the next timer of a message is due.
+ * <p>Every call to the leader also tries to receive messages for the consumers that are waiting on this node. If the
+ * queue is empty, this class does not poll. It makes the next call for these consumers when the queue's head entry
+ * changes, for example because of an enqueue, or when the delay or the visibility timeout of a message ends.
  */
 final class QueueCalls {
     /** With this many enqueues and this many settlements, a call's result stays below the limit for stored results. */
@@ -75,8 +76,9 @@ final class QueueCalls {
     private long arrivalsBeforeFailure;
 
     /**
-     * The next call waits briefly until {@link #arrivals} has reached this number. Callers that have just been answered
-     * often send their next operation at once, and would otherwise just miss the call.
+     * The value that {@link #arrivals} should reach before the next request is sent to the leader. Threads whose
+     * operations have just completed often submit their next operation at once. The next request waits briefly for
+     * these operations, which would otherwise arrive just too late and have to wait for the request after it.
      */
     private long awaitedArrivals;
 
@@ -184,8 +186,9 @@ final class QueueCalls {
         if (enqueues.isEmpty() && settlements.isEmpty() && (waiters.isEmpty() || !mayHaveMessages)) {
             return null;
         }
-        // The call has the earliest deadline of its operations. An operation with a much later deadline waits for
-        // another call, because the operation would otherwise fail long before its own timeout.
+        // All operations in one call share the call's deadline, which is the earliest of their own deadlines. An
+        // operation whose own deadline is much later is left for another call, because this call could otherwise make
+        // the operation time out far too early.
         long latestNanos = deadlineNanos + timeoutNanos / 4;
         Combined call = new Combined(
                 skipEnqueues

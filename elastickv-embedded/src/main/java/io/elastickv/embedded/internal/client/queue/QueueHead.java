@@ -6,8 +6,9 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 
 /**
- * The counters of a queue. Messages without a delay have consecutive even IDs, so the head alone says which of these
- * messages are waiting for their first delivery. Delayed messages have odd IDs. Not thread-safe.
+ * The counters of a queue, which are stored in the queue's head entry. Messages without a delay get consecutive even
+ * IDs, and delayed messages get odd IDs. The undelayed messages that await their first delivery are therefore simply
+ * the even IDs from {@link #firstNewId} up to, but not including, {@link #nextId}. Not thread-safe.
  */
 final class QueueHead {
     private static final int FORMAT = 1;

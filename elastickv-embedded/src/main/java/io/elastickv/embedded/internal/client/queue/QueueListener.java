@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements {@link DistributedQueue#listen}. Each unit of concurrency is a worker that repeatedly receives one message
- * and runs the handler. A worker occupies a thread only while the handler runs. Thread-safe.
+ * Implements {@link DistributedQueue#listen}. A listener with a concurrency of n runs n workers, each of which
+ * repeatedly receives one message and passes it to the application's handler. A worker occupies a thread only while the
+ * handler runs. Thread-safe.
  */
 final class QueueListener<T> implements DistributedQueue.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(QueueListener.class);

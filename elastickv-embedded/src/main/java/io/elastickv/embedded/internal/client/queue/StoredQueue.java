@@ -26,10 +26,13 @@ import org.jspecify.annotations.Nullable;
  * Changes a queue inside one run of a transaction. The queue function and the application's transactions both use this
  * class. Not thread-safe.
  *
- * <p>A message is written once and deleted once. All other operations move the message's small {@link MessageTimer}.
- * Waiting consumers observe the version of the {@link QueueHead}, so the head is rewritten whenever a message may
- * become available earlier than those consumers expect. An acknowledgement does not use the head, so transactions that
- * acknowledge different messages do not conflict.
+ * <p>The contents of a message are written once and deleted once. The operations in between, such as receiving or
+ * rejecting the message, record the message's state in a small separate entry, the {@link MessageTimer}.
+ *
+ * <p>Consumers of an empty queue sleep until the next message is due, or until the {@link QueueHead} entry changes. An
+ * operation that may make a message available sooner therefore rewrites the head, in order to wake the consumers. An
+ * acknowledgement neither reads nor writes the head, so transactions that acknowledge different messages do not
+ * conflict.
  */
 final class StoredQueue {
     static final int MAX_DELIVERIES_PER_CALL = 256;

@@ -19,9 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's copy of the cluster-wide setting for keyspace notifications. The setting is a hidden entry. Nodes do not
- * watch the entry, because a watch would cost queries even though most clusters never use the setting. Instead, the
- * node that changes the entry announces the change, and every node passes a new announcement on. Thread-safe.
+ * A node's copy of the cluster-wide setting for keyspace notifications, which is stored in a hidden entry. The node
+ * that changes the setting announces the new value to the other nodes, and each node that did not know the value yet
+ * announces it in turn. Watching the entry instead would make the nodes query the store continually, although most
+ * clusters never use the setting. Thread-safe.
  */
 final class EventSetting {
     private static final Logger LOG = LoggerFactory.getLogger(EventSetting.class);
@@ -120,8 +121,9 @@ final class EventSetting {
     }
 
     /**
-     * Asks all shards to publish the expiry of keys, if the setting selects these events. The request is a watch
-     * registration, so it lapses unless it is repeated every few minutes.
+     * Asks all shards to publish a message whenever a key expires, if the setting for keyspace notifications includes
+     * {@code expired} events. This method makes the request by registering a special watch. Shards drop a watch that is
+     * not renewed, so the method must be called again every few minutes.
      */
     CompletableFuture<Boolean> requestExpirations(Store caller) {
         return current.reportsExpirations()

@@ -55,8 +55,10 @@ final class MessageStream {
     }
 
     /**
-     * Starts the watch if necessary, and then reads the position after the latest messages of some slots. The caller
-     * must have added a subscription first, because the watch could otherwise stop at any time.
+     * Returns the current position in the sequence of messages of the given slots, so that a new subscription can skip
+     * the earlier messages. This method first starts the watch through which this node receives messages, unless the
+     * watch is running. The caller must have added its subscription beforehand, because the watch may be stopped
+     * whenever the node has no subscriptions.
      */
     CompletableFuture<WatchPosition> position(Store caller, SlotRange slots) {
         return ensureStarted(caller).thenCompose(running -> read(caller, slots));
@@ -120,8 +122,10 @@ final class MessageStream {
         }
 
         void read(Change<Bytes, Bytes> change) {
-            // A watch chooses its new position only after the RESET event. The gap is reported with the following
-            // event, so that subscriptions that began in between are notified too.
+            // A RESET event means that the watch has lost its position, so subscribers must be told that they may have
+            // missed messages. The watch chooses where to resume only after RESET, so a subscription that begins just
+            // after RESET can miss messages too. To reach such subscriptions as well, the loss is reported at the event
+            // after RESET.
             if (reset) {
                 setting.refresh(); // Clearing the store resets the watch, and also deletes the stored setting.
                 subscriptions.gap();

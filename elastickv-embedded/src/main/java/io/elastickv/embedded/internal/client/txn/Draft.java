@@ -175,9 +175,10 @@ final class Draft {
      * Returns the batches that commit the writes collected in this draft. The batches apply only under two conditions.
      * The data that was read must be unchanged. Every lock that a call has required (a fence) must still be held.
      *
-     * <p>If a key that probably has no watch is put twice in a row, only the second put is sent, because only a watch
-     * could see the first value. In case the key does have a watch, the commit gets an extra condition that makes the
-     * commit fail.
+     * <p>If a key is put twice in a row, only a watch could see the first value. The first put is therefore left out if
+     * this node's replica suggests that nobody watches the key. That guess can be wrong, so the commit then also
+     * requires that the key has no watch. If the key does have a watch, the commit fails, and the transaction's next
+     * attempt sends both puts.
      */
     SlotBatches toBatches() {
         SlotBatches batches = new SlotBatches();

@@ -44,8 +44,10 @@ final class ScanIndex {
     private final KeyTree inKeyOrder;
 
     /**
-     * Each element consists of a key's space (1 byte), the key's hash (3 bytes, big-endian) and the key. The space
-     * comes first, so that a scan of one space never visits the keys of another space. Empty while the slot is small.
+     * The slot's keys in the order in which scans visit them, or an empty tree while the slot is small enough to be
+     * sorted for each scan. Each key is preceded by its space (1 byte, see {@link HiddenKeys}) and its hash (3 bytes,
+     * big-endian). The space comes first, so that a scan of one space, such as one Redis database, never visits the
+     * keys of another space.
      */
     private final KeyTree inHashOrder;
 

@@ -262,10 +262,12 @@ final class Slot implements SlotReader, KeyTree.Pages {
      * Updates the key counters for some of the keys of a range delete, and returns the number of keys that were
      * handled.
      *
-     * <p>{@code removed} holds the deleted keys in order, and {@code rank} is the index of the next key to handle. If
-     * that key belongs to a map or to a kind of system keys, all deleted keys of that map or kind are subtracted from
-     * the counters at once. If the slot has {@code lookalikes}, which are ordinary keys with the prefix of system keys,
-     * the system keys are subtracted one by one.
+     * <p>{@code removed} holds the deleted keys in order, and this method starts with the key at index {@code rank}.
+     * The store counts keys per group, where a group is one map or one kind of system key. The keys of a group share a
+     * prefix, so this method normally subtracts all deleted keys of the starting key's group at once.
+     *
+     * <p>{@code lookalikes} is true if the slot has application keys that happen to start with the prefix of system
+     * keys. The prefix then does not prove that a key is a system key, so system keys are subtracted one by one.
      */
     private long subtractGroupAt(KeyTree removed, long rank, boolean lookalikes) {
         byte[] key = removed.slice(rank, rank + 1).get(0);

@@ -11,8 +11,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Splits source text into tokens. The kind of a keyword or a symbol is the token's own text. The other kinds are the
- * constants of this class.
+ * Splits Lua source code into tokens. The kind of a token is a string. For a keyword or a symbol, that string is the
+ * token's own text, such as {@code "while"} or {@code "+"}. Names, string literals, numbers and the end of the input
+ * have the kinds {@link #NAME}, {@link #STRING}, {@link #NUMBER} and {@link #END}.
  */
 final class Lexer {
 

@@ -4,8 +4,9 @@ import io.elastickv.lua.internal.vm.Instruction;
 import io.elastickv.lua.internal.vm.Origin;
 
 /**
- * An expression that has been parsed, but whose last instruction depends on how the expression is used. A variable may
- * still be read or assigned, and a call may still yield one result or several.
+ * An expression that has been parsed, but whose code cannot be completed until the compiler sees how the expression is
+ * used. For example, after parsing {@code t.x}, the compiler does not know yet whether the field is read or assigned.
+ * After parsing {@code f()}, the compiler does not know yet whether one result or several are needed.
  *
  * @param kind the form of the expression
  * @param index the slot of a local variable, of an indexed table or of a first result, or the index of an upvalue

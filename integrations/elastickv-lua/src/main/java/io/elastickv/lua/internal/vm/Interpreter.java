@@ -1,9 +1,14 @@
 package io.elastickv.lua.internal.vm;
 
 /**
- * Executes instructions. An instruction leaves its operands on the stack until the result is known, so that a memory
- * measurement in the middle of the instruction counts the operands. A metamethod can replace the stack with a larger
- * array, so a result is always stored through the coroutine's current array.
+ * Executes the instructions of compiled Lua code.
+ *
+ * <p>An instruction leaves its operands on the stack until its result is known. The script's memory may be measured in
+ * the middle of an instruction, and that measurement could miss operands that had already been popped.
+ *
+ * <p>An instruction that calls a metamethod runs other Lua code, which can make the stack grow into a new array. The
+ * instruction must therefore store its result in the coroutine's current stack array, and not in an array that it
+ * fetched before the call.
  */
 final class Interpreter {
 

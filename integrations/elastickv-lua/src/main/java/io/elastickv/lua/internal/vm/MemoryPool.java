@@ -14,8 +14,10 @@ public final class MemoryPool {
     }
 
     /**
-     * Changes a run's reservation if the pool has room. A run that is alone in the pool may exceed the capacity, so
-     * that a memory limit above the capacity is usable.
+     * Changes the memory that one running script has reserved from {@code held} to {@code wanted} bytes, and returns
+     * false if the pool has no room for the increase. If no other script has reserved memory, the reservation may
+     * exceed the pool's capacity. Otherwise, a script could never use its whole memory limit if that limit is larger
+     * than the pool.
      */
     boolean resize(long held, long wanted) {
         while (true) {

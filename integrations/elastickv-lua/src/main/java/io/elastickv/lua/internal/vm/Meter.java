@@ -9,10 +9,14 @@ import java.util.function.LongSupplier;
  * <p>Every loop whose length a script controls reports its steps, and the meter reads the clock after a fixed number of
  * steps.
  *
- * <p>Every allocation is reported before it happens. The sum of the allocations includes garbage, so the sum alone
- * never ends a run. When the sum exceeds the run's allowance, the meter measures the memory that is still reachable,
- * and sets a new allowance in proportion to the result. Objects that a library function is still building are not
- * reachable from Lua, so the meter counts all allocations of an unfinished instruction as reachable.
+ * <p>The meter adds each allocation to a running total before the allocation happens. The total includes garbage, so a
+ * high total does not end the script. Instead, when the total passes a threshold (the <em>allowance</em>), the meter
+ * measures the memory that the script can still reach, and compares that amount with the limit. The next threshold is
+ * set in proportion to the measured amount.
+ *
+ * <p>A measurement of reachable memory cannot find the objects that a library function is still building, because no
+ * Lua value refers to them yet. The meter therefore adds everything that unfinished instructions have allocated to the
+ * measured amount.
  */
 public final class Meter implements AutoCloseable {
 

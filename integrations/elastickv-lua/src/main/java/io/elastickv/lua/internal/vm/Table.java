@@ -5,10 +5,13 @@ import java.util.Arrays;
 /**
  * A Lua table, without the effects of its metatable.
  *
- * <p>The values of the keys 1 to n are in an array. All other entries are in a hash part that keeps insertion order. A
- * removed entry keeps its place until the hash part is full, so a traversal can remove entries. When the hash part is
- * full, the array becomes the largest power of two that is more than half occupied. Standard Lua sizes its arrays by
- * the same rule, so the length of a list with holes is usually the same as in Redis.
+ * <p>A table has an array for the values of the keys 1 to n, and a hash part for all other entries. The hash part keeps
+ * insertion order. A removed entry keeps its place there until the hash part is full, so a script can remove entries
+ * while it iterates over the table.
+ *
+ * <p>When a table's hash part is full, the size n of its array is chosen again: n becomes the largest power of two for
+ * which more than half of the keys 1 to n have a value. Standard Lua uses the same rule. The rule matters because the
+ * length of a list with nil holes depends on n, so this length is usually the same as in Redis.
  */
 public final class Table extends HeapObject {
 
