@@ -74,6 +74,7 @@ public final class CommandSpec {
     private String syntax = "";
     private @Nullable Handler handler;
     private @Nullable Function<Call, Handler> arrival;
+    private @Nullable Predicate<Call> combinable;
     private boolean inTransactions = true;
 
     CommandSpec(CommandTable table, String name, int arity, @Nullable CommandSpec parent) {
@@ -151,17 +152,12 @@ public final class CommandSpec {
         }
     }
 
-    /**
-     * Returns whether the command may run in one request with other pipelined commands. A script may not, because a
-     * script that exceeds a limit discards its whole request.
-     */
-    boolean isCombinable() {
-        return dataCommand != null
-                && handler == null
-                && arrival == null
-                && order == Order.BY_KEY
-                && !blocks()
-                && !categories.contains("scripting");
+    /** Returns whether a call of this command may run in one request with other pipelined commands. */
+    boolean isCombinable(Call call) {
+        if (combinable != null) {
+            return combinable.test(call);
+        }
+        return dataCommand != null && handler == null && arrival == null && order == Order.BY_KEY && !blocks();
     }
 
     boolean takesShortcut() {
@@ -371,6 +367,15 @@ public final class CommandSpec {
     /** Makes the command wait for all earlier commands of its connection, and all later commands wait for it. */
     public CommandSpec alone() {
         order = Order.ALONE;
+        return this;
+    }
+
+    /**
+     * Lets the matching calls run in one request with other pipelined commands. Such calls skip the command's handler,
+     * and run only the command's {@link DataCommand}.
+     */
+    public CommandSpec combinesIf(Predicate<Call> which) {
+        combinable = which;
         return this;
     }
 

@@ -36,8 +36,8 @@ public final class CommandUnits {
      * Returns whether a command may share a transaction with commands on other keys. Before cluster version 3, no
      * command may, because a commit then needs log entries for each slot and is slower than separate commands.
      */
-    public boolean canCombine(CommandSpec spec) {
-        return spec.isCombinable() && runner.supportsCollections();
+    public boolean canCombine(CommandSpec spec, Call call) {
+        return spec.isCombinable(call) && runner.supportsCollections();
     }
 
     /** Runs calls for which {@link #isGet} is true. */

@@ -45,9 +45,11 @@ final class EvalCommands {
         for (boolean readOnly : new boolean[] {false, true}) {
             add(table, "eval", readOnly, "Runs a Lua script.", "script")
                     .does(this::receiveSource)
+                    .combinesIf(call -> store.wasFound(ScriptEngine.sha1(call.raw(1))))
                     .runs(in -> run(in, this::bySource, readOnly));
             add(table, "evalsha", readOnly, "Runs a stored Lua script.", "sha1")
                     .does(this::receiveDigest)
+                    .combinesIf(this::namesKnownScript)
                     .runs(in -> run(in, this::byDigest, readOnly));
         }
         script.sub("load", 3)
@@ -78,6 +80,11 @@ final class EvalCommands {
     /** Returns an argument as a lower-case digest, or null if the argument has the wrong length. */
     static @Nullable String digest(Arguments in, int index) {
         return in.raw(index).length == 40 ? in.text(index).toLowerCase(Locale.ROOT) : null;
+    }
+
+    private boolean namesKnownScript(Call call) {
+        String sha = digest(call, 1);
+        return sha != null && store.wasFound(sha);
     }
 
     private static String requireDigest(Arguments in) {
@@ -142,7 +149,7 @@ final class EvalCommands {
         return script.run(in, keyCount, readOnly, shortened ? new ScriptLimits(left, limits.memoryBytes()) : limits);
     }
 
-    /** Returns whether the command is part of a {@code MULTI}, which the receiving node passes on without a lookup. */
+    /** Returns whether the command is part of a request of several commands, such as a {@code MULTI}. */
     private static boolean inTransaction(Invocation in) {
         return !in.mayBlock();
     }

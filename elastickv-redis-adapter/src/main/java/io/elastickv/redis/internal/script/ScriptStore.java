@@ -69,6 +69,14 @@ final class ScriptStore {
         return nanos != null && System.nanoTime() - nanos < TRUST_NANOS;
     }
 
+    /**
+     * Returns whether this node has found the script in the store at some time after this node's last flush. Another
+     * node may have deleted the script since then.
+     */
+    synchronized boolean wasFound(String sha) {
+        return isConfirmed(sha) || confirmedNanos.containsKey(sha);
+    }
+
     private synchronized void confirm(String sha) {
         confirmedNanos.put(sha, System.nanoTime());
         if (confirmedNanos.size() > MAX_CONFIRMED) {

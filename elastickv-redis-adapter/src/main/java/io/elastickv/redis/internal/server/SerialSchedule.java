@@ -28,6 +28,9 @@ final class SerialSchedule implements Schedule {
     private static final int MAX_KEYS = 512;
     private static final long MAX_BYTES = 256 << 10;
 
+    /** A unit has at most this many scripts, because all commands of a unit share one timeout. */
+    private static final int MAX_SCRIPTS = 32;
+
     // A unit that spans slots needs several round trips. Fewer commands than these finish sooner one by one.
     private static final int MIN_GETS = 3;
     private static final int MIN_SETS = 4;
@@ -78,7 +81,7 @@ final class SerialSchedule implements Schedule {
         if (sameKey >= LONG_RUN) {
             return start(sameKey, spec::handleAll);
         }
-        int any = countWhile(call -> units.canCombine(specOf(call)));
+        int any = countWhile(call -> units.canCombine(specOf(call), call));
         int enough = Math.min(any, LONG_RUN);
         if (sameKey > 1 && sameKey >= enough) {
             return start(sameKey, spec::handleAll);
@@ -92,7 +95,9 @@ final class SerialSchedule implements Schedule {
             return start(sets, units::runSets);
         }
         int sameSlot = any == 0 ? 0 : Math.min(any, countInSlotOf(first));
-        if (any >= MIN_OTHERS && sameSlot < enough) {
+        // If the first command alone spans slots, then adding more commands causes no additional commit rounds.
+        boolean spansSlots = sameSlot == 0 && first.keys.length > 1;
+        if (any >= (spansSlots ? 2 : MIN_OTHERS) && sameSlot < enough) {
             return start(any, units::runAtomically);
         }
         return sameSlot > 1 && start(sameSlot, sameSlot == sameKey ? spec::handleAll : units::runAtomically);
@@ -109,12 +114,15 @@ final class SerialSchedule implements Schedule {
     /** Returns how many of the first waiting commands meet a condition and fit into one unit. */
     private int countWhile(Predicate<PendingCall> condition) {
         int count = 0;
+        int scripts = 0;
         int keys = 0;
         long bytes = 0;
         for (PendingCall call : waiting) {
+            scripts += specOf(call).group().equals("scripting") ? 1 : 0;
             keys += call.keys.length;
             bytes += call.requestBytes();
             if (count == MAX_COMMANDS
+                    || scripts > MAX_SCRIPTS
                     || keys > MAX_KEYS
                     || bytes > MAX_BYTES
                     || call.refusal != null
