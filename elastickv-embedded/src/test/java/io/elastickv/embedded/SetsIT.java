@@ -154,6 +154,20 @@ final class SetsIT extends ServicesFixture {
     }
 
     @Test
+    void aSetThatExpiresBeforeTheCommitDoesNotComeBack() {
+        DistributedSet<Long> set = node.set("expiresEarly", Codecs.int64());
+        set.addAll(numbers(0, 1000));
+        set.expire(Expiry.after(Duration.ofMillis(300)));
+        node.store().withTimeout(Duration.ofSeconds(120)).transact(tx -> {
+            set.in(tx).add(-1L);
+            await().atMost(Duration.ofSeconds(60))
+                    .until(() -> node.store().get(set.storeKey()).isEmpty());
+            return true;
+        });
+        assertThat(set.stream()).containsExactly(-1L);
+    }
+
+    @Test
     void invalidCallsAreRefusedAndChangeNothing() {
         DistributedSortedSet<String> set = client.sortedSet("invalid", Codecs.utf8());
         set.add("a", Double.POSITIVE_INFINITY);

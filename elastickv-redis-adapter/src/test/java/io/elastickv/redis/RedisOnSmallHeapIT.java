@@ -31,8 +31,14 @@ class RedisOnSmallHeapIT {
     @Test
     void largeResultsAreRefused() throws Exception {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        Process server = new ProcessBuilder(
-                        List.of(java, "-Xmx128m", "-cp", System.getProperty("java.class.path"), Server.class.getName()))
+        Process server = new ProcessBuilder(List.of(
+                        java,
+                        "-Xmx128m",
+                        "-XX:+UseSerialGC",
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Server.class.getName()))
                 .redirectErrorStream(true)
                 .start();
         try (RawClient client = new RawClient(awaitPort(server))) {
