@@ -35,6 +35,14 @@ final class RedisCommand implements Callable<Integer> {
     private boolean noCollections;
 
     @Option(
+            names = "--pipelines",
+            split = ",",
+            paramLabel = "N",
+            defaultValue = "1,16",
+            description = "The numbers of SET or GET commands in a pipeline. Default: ${DEFAULT-VALUE}")
+    private List<Integer> pipelines = List.of();
+
+    @Option(
             names = "--writes",
             split = ",",
             paramLabel = "COMMAND",
@@ -77,6 +85,7 @@ final class RedisCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         BenchmarkMain.check(spec, "--millis", millis, 1, 600_000);
         BenchmarkMain.check(spec, "--rounds", rounds, 1, 100);
+        pipelines.forEach(pipeline -> BenchmarkMain.check(spec, "--pipelines", pipeline, 1, 10_000));
         sizes.forEach(size -> BenchmarkMain.check(spec, "--sizes", size, 1, BenchmarkMain.MAX_KEYS));
         Path directory = Files.createTempDirectory(Files.createDirectories(data), "elastickv-benchmark-");
         BenchmarkCluster.Settings settings =
@@ -110,7 +119,7 @@ final class RedisCommand implements Callable<Integer> {
             Runtime.getRuntime().addShutdownHook(hook);
             try {
                 SingleNode.await("redis-server to start", () -> answers(redis));
-                run.compareStrings(redis);
+                run.compareStrings(redis, pipelines);
             } finally {
                 server.destroyForcibly().waitFor();
                 Runtime.getRuntime().removeShutdownHook(hook);

@@ -72,11 +72,13 @@ final class RedisRun {
     }
 
     /** Compares {@code SET} and {@code GET} on the adapter with the same commands on a Redis server. */
-    void compareStrings(RedisPort redis) throws IOException, InterruptedException {
+    void compareStrings(RedisPort redis, List<Integer> pipelines) throws IOException, InterruptedException {
         List<Series> ours = new ArrayList<>();
-        for (String options : List.of("", RANDOM_KEYS, "-P 16 ", "-P 16 " + RANDOM_KEYS)) {
-            ours.add(new Series(adapter, options + "-t set"));
-            ours.add(new Series(adapter, options + "-t get"));
+        for (int pipeline : pipelines) {
+            for (String keys : List.of("", RANDOM_KEYS)) {
+                ours.add(new Series(adapter, "-P " + pipeline + " " + keys + "-t set"));
+                ours.add(new Series(adapter, "-P " + pipeline + " " + keys + "-t get"));
+            }
         }
         // The JIT compiler must see all loads before the first measurement.
         for (int pass = 0; pass < 2; pass++) {

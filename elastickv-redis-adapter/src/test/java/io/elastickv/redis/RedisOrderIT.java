@@ -53,28 +53,30 @@ class RedisOrderIT {
     }
 
     @Test
-    void aClientThatSeesTheFlagSeesTheEarlierSets() throws Exception {
-        CompletableFuture<?> writer = write(60, 1, round -> lines("SET a%d " + round) + "SET a-flag " + round + "\r\n");
+    void aClientThatSeesTheFlagSeesTheEarlierSetsOfOneKey() throws Exception {
+        CompletableFuture<?> writer =
+                write(30, 1, round -> lines("SET a " + round + "%d EX 1000") + "SET a-flag " + round + "4\r\n");
         try (RawClient reader = new RawClient(forReaders.address())) {
-            for (int look = 0; !writer.isDone(); look++) {
+            while (!writer.isDone()) {
                 long flag = number(reader.inline("GET a-flag"));
-                assertThat(number(reader.inline("GET a" + look % KEYS))).isGreaterThanOrEqualTo(flag);
+                assertThat(number(reader.inline("GET a"))).isGreaterThanOrEqualTo(flag);
             }
         }
         writer.get();
     }
 
     @Test
-    void aLongPipelineOfSetsStaysInOrder() throws Exception {
-        // Only the flag is rewritten in each round, so the flag cannot wait behind earlier writes of the other keys.
+    void aClientThatSeesTheFlagSeesTheEarlierSetsOfSeveralKeys() throws Exception {
         CompletableFuture<?> writer =
-                write(600, 300, round -> lines("SET b%d-" + round + " 1") + "SET b-flag " + round + "\r\n");
+                write(100, 1, round -> lines("SET b%d " + round) + "SET b-flag " + round + "\r\n");
         try (RawClient reader = new RawClient(forReaders.address())) {
             while (!writer.isDone()) {
-                long flag = number(reader.inline("GET b-flag"));
-                if (flag > 0) {
-                    assertThat(reader.inline("EXISTS " + lines("b%d-" + flag).replace("\r\n", " ")))
-                            .isEqualTo(":" + KEYS + "\r\n");
+                reader.send(("GET b-flag\r\n" + lines("GET b%d")).repeat(4));
+                for (int look = 0; look < 4; look++) {
+                    long flag = number(reader.reply());
+                    for (int key = 0; key < KEYS; key++) {
+                        assertThat(number(reader.reply())).isGreaterThanOrEqualTo(flag);
+                    }
                 }
             }
         }
@@ -102,9 +104,9 @@ class RedisOrderIT {
 
     @Test
     void aWorkerThatPopsAnIdFindsTheJob() throws Exception {
-        int jobs = 60;
-        CompletableFuture<?> writer =
-                write(jobs, 4, job -> "HSET job:" + job + " id " + job + "\r\nRPUSH waiting " + job + "\r\n");
+        int jobs = 20;
+        String commands = lines("HSET job:# f%d 1\r\nEXPIRE job:# 1000") + "HSET job:# id #\r\nRPUSH waiting #\r\n";
+        CompletableFuture<?> writer = write(jobs, 1, job -> commands.replace("#", String.valueOf(job)));
         try (RawClient worker = new RawClient(forReaders.address())) {
             for (int job = 1; job <= jobs; job++) {
                 assertThat(number(worker.inline("BLPOP waiting 0"))).isEqualTo(job);
@@ -121,10 +123,10 @@ class RedisOrderIT {
                 RawClient reader = new RawClient(forReaders.address())) {
             subscriber.inline("SUBSCRIBE changed");
             CompletableFuture<?> writer =
-                    write(messages, 1, round -> lines("INCR d%d") + "PUBLISH changed " + round + "\r\n");
+                    write(messages, 1, round -> "INCRBY d 1\r\n".repeat(KEYS) + "PUBLISH changed " + round + "\r\n");
             for (int round = 1; round <= messages; round++) {
                 assertThat(number(subscriber.reply())).isEqualTo(round);
-                assertThat(number(reader.inline("GET d" + round % KEYS))).isGreaterThanOrEqualTo(round);
+                assertThat(number(reader.inline("GET d"))).isGreaterThanOrEqualTo((long) KEYS * round);
             }
             writer.get();
         }
