@@ -133,16 +133,16 @@ class RedisOrderIT {
     }
 
     @Test
-    void connectionsThatShareCommitsKeepTheirOwnOrder() throws Exception {
+    void manyConnectionsThatWriteTheSameKeysKeepTheirOwnOrder() throws Exception {
         List<CompletableFuture<?>> writers = new ArrayList<>();
-        for (int i = 0; i < 8; i++) {
+        for (int i = 0; i < 40; i++) {
             String own = "e-own" + i;
-            writers.add(write(10, 2, round -> lines("SET e%d " + own) + "SET " + own + " " + round + "\r\n"));
+            writers.add(write(4, 2, round -> lines("SET e%d " + own) + "SET " + own + " " + round + "\r\n"));
         }
         try (RawClient reader = new RawClient(forReaders.address())) {
             for (int i = 0; i < writers.size(); i++) {
                 writers.get(i).get();
-                assertThat(number(reader.inline("GET e-own" + i))).isEqualTo(10);
+                assertThat(number(reader.inline("GET e-own" + i))).isEqualTo(4);
             }
         }
     }
