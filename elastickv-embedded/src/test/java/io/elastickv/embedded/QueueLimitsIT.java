@@ -3,6 +3,7 @@ package io.elastickv.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elastickv.api.Backups.Progress;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.ElastickvNode;
@@ -13,7 +14,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -65,6 +68,38 @@ class QueueLimitsIT {
             assertThat(queue.receive(10, PATIENCE))
                     .extracting(QueueMessage::value)
                     .containsExactly("ready");
+        }
+    }
+
+    @Test
+    void aConsumerThatRunsDuringAnImportMissesNoMessage(@TempDir Path directory) {
+        try (LocalCluster cluster =
+                LocalCluster.builder().nodes(1).requestTimeout(PATIENCE).startAndAwaitReady()) {
+            ElastickvNode node = cluster.node(0);
+            DistributedQueue<String> queue = node.queue("jobs", Codecs.utf8());
+            int count = 24; // The messages are large, so that the import reports its progress several times.
+            for (int i = 0; i < count; i++) {
+                queue.enqueue("x".repeat(400_000), Duration.ofMillis(i % 8 == 0 ? 1 : 0));
+            }
+            Path file = directory.resolve("backup");
+            node.backups().exportTo(file, PATIENCE);
+            node.store().clear();
+
+            Set<Long> received = ConcurrentHashMap.newKeySet();
+            Runnable consume = () -> {
+                List<QueueMessage<String>> messages;
+                do {
+                    messages = queue.receive(count, Duration.ofMillis(100));
+                    messages.forEach(message -> received.add(message.id()));
+                } while (!messages.isEmpty());
+            };
+            node.backups().importFrom(file, ImportMode.INTO_EMPTY, PATIENCE.multipliedBy(4), progress -> {
+                if (progress.stage() == Progress.Stage.IMPORTING) {
+                    consume.run();
+                }
+            });
+            consume.run();
+            assertThat(received).hasSize(count);
         }
     }
 

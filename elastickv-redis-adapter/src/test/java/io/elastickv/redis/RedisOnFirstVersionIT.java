@@ -39,6 +39,20 @@ class RedisOnFirstVersionIT extends RedisCommandsContract {
     }
 
     @Test
+    void configuredNotificationsDoNotPreventWrites() throws IOException {
+        try (RedisAdapter adapter = RedisAdapter.builder(node())
+                        .bind("127.0.0.1", 0)
+                        .timeout(SharedNode.TIMEOUT)
+                        .notifyKeyspaceEvents("KEA")
+                        .start();
+                RawClient client = new RawClient(adapter.address())) {
+            assertThat(client.inline("SET notified 1")).isEqualTo("+OK\r\n");
+            assertThat(client.inline("APPEND notified 2")).isEqualTo(":2\r\n");
+            assertThat(client.inline("DEL notified")).isEqualTo(":1\r\n");
+        }
+    }
+
+    @Test
     void otherDatabasesNeedTheUpgrade() throws IOException {
         try (RedisAdapter adapter =
                         RedisAdapter.builder(node()).bind("127.0.0.1", 0).start();

@@ -40,10 +40,9 @@ class RedisPubSubDifferentialIT {
             O SET k 1 EX 1000; SETNX k 2; GETDEL k; MSET k 1 l 2; UNLINK k l; SETEX k 1000 v; EXPIRE k -1
             O HSET h f v; HDEL h f; SADD s m; SREM s m; RPUSH l x; LPOP l; ZADD z 1 m; ZREM z m
             O SELECT 3; SET k v; DEL k; SELECT 0
-            O CONFIG SET notify-keyspace-events Eg; CONFIG GET notify-keyspace-events
-            O SET k v; DEL k
+            O CONFIG SET notify-keyspace-events ""; SET k v; DEL k
+            O CONFIG SET notify-keyspace-events Eg; SET k v; DEL k; CONFIG GET notify-keyspace-events
             O CONFIG SET notify-keyspace-events ""
-            O SET k v; DEL k
             S SUBSCRIBE a; RESET; GET k
             O PUBLISH a reset; PUBSUB NUMPAT
             """;

@@ -35,6 +35,15 @@ class RedisPubSubIT {
     }
 
     @Test
+    void anOverlongPatternIsRefused() throws IOException {
+        try (RawClient client = SharedNode.connect()) {
+            assertThat(client.command("PSUBSCRIBE", "a*", "?".repeat(5000))).startsWith("-ERR pattern too long");
+            assertThat(client.command("PUBSUB", "CHANNELS", "?".repeat(5000))).startsWith("-ERR pattern too long");
+            assertThat(client.inline("PING")).isEqualTo("+PONG\r\n");
+        }
+    }
+
+    @Test
     void aBlockedClientStillReceivesPushes() throws IOException {
         try (RawClient other = SharedNode.connectAndFlush();
                 RawClient subscriber = SharedNode.connect()) {

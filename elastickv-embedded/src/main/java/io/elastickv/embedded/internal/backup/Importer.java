@@ -107,29 +107,26 @@ final class Importer {
         RepeatedWrites writes = new RepeatedWrites(store.async(), deadlineNanos, nodeClosed);
         try (CollectionImport collections = new CollectionImport(store, writes)) {
             listener.accept(progress(0, info));
-            Map<Integer, List<Entry>> bySlot = new LinkedHashMap<>();
-            Set<String> replacedQueues = new HashSet<>();
-            long[] gathered = new long[1];
+            Gathering gathering = new Gathering(writes, () -> listener.accept(progress(writes.entriesDone(), info)));
+            Set<String> queues = new HashSet<>();
             contents.forEach((key, value, expiresAtMillis) -> {
                 Entry entry = new Entry(UnsafeBytes.wrap(key), UnsafeBytes.wrap(value), expiresAtMillis);
                 if (collections.accept(entry.key(), entry.value())) {
                     return;
                 }
-                if (mode == ImportMode.OVER_EXISTING && HiddenKeys.spaceOf(key) == HiddenKeys.QUEUE) {
-                    emptyQueueOnce(NodeQueues.nameOf(entry.key()), replacedQueues, writes);
+                boolean ofQueue = HiddenKeys.spaceOf(key) == HiddenKeys.QUEUE;
+                if (ofQueue && queues.add(NodeQueues.nameOf(entry.key())) && mode == ImportMode.OVER_EXISTING) {
+                    emptyQueue(NodeQueues.nameOf(entry.key()), writes);
                 }
-                bySlot.computeIfAbsent(KeySlot.of(key), slot -> new ArrayList<>())
-                        .add(entry);
-                gathered[0] += entry.bytes() + 2L * BackupFormat.ENTRY_HEADER_BYTES;
-                if (gathered[0] >= GATHER_BYTES) {
-                    bySlot.values().forEach(entries -> write(entries, writes));
-                    bySlot.clear();
-                    gathered[0] = 0;
-                    listener.accept(progress(writes.entriesDone(), info));
+                if (!ofQueue || NodeQueues.isMessage(entry.key())) {
+                    gathering.add(entry);
                 }
             });
-            bySlot.values().forEach(entries -> write(entries, writes));
+            gathering.flush();
             collections.finish(contents);
+            if (!queues.isEmpty()) {
+                finishQueues(contents, gathering, writes);
+            }
             writes.awaitAll();
             listener.accept(progress(writes.entriesDone(), info));
         } catch (RuntimeException e) {
@@ -147,10 +144,61 @@ final class Importer {
      * Deletes an existing queue before its first entry is restored. The restored queue would not know the existing
      * messages, and could neither deliver nor delete them.
      */
-    private void emptyQueueOnce(String name, Set<String> emptied, RepeatedWrites writes) {
-        if (emptied.add(name)) {
-            writes.add(0, 0, target -> NodeQueues.deleteEntries(store, name).thenApply(deleted -> 0));
-            writes.awaitAll();
+    private void emptyQueue(String name, RepeatedWrites writes) {
+        writes.add(0, 0, target -> NodeQueues.deleteEntries(store, name).thenApply(deleted -> 0));
+        writes.awaitAll();
+    }
+
+    /**
+     * Restores the timers and then the heads of the queues, after all messages have been restored. A running consumer
+     * would otherwise skip the messages that are still missing. The heads come last because they wake the consumers.
+     */
+    private static void finishQueues(BackupContents contents, Gathering gathering, RepeatedWrites writes) {
+        writes.awaitAll();
+        List<Entry> heads = new ArrayList<>();
+        contents.forEach((key, value, expiresAtMillis) -> {
+            Entry entry = new Entry(UnsafeBytes.wrap(key), UnsafeBytes.wrap(value), expiresAtMillis);
+            if (HiddenKeys.spaceOf(key) != HiddenKeys.QUEUE || NodeQueues.isMessage(entry.key())) {
+                return;
+            }
+            if (NodeQueues.isHead(entry.key())) {
+                heads.add(entry);
+            } else {
+                gathering.add(entry);
+            }
+        });
+        gathering.flush();
+        writes.awaitAll();
+        heads.forEach(gathering::add);
+        gathering.flush();
+    }
+
+    /** Collects entries, so that the entries of one slot can be written in batches. */
+    private static final class Gathering {
+        private final Map<Integer, List<Entry>> bySlot = new LinkedHashMap<>();
+        private final RepeatedWrites writes;
+        private final Runnable reportProgress;
+        private long bytes;
+
+        Gathering(RepeatedWrites writes, Runnable reportProgress) {
+            this.writes = writes;
+            this.reportProgress = reportProgress;
+        }
+
+        void add(Entry entry) {
+            bySlot.computeIfAbsent(KeySlot.of(entry.key()), slot -> new ArrayList<>())
+                    .add(entry);
+            bytes += entry.bytes() + 2L * BackupFormat.ENTRY_HEADER_BYTES;
+            if (bytes >= GATHER_BYTES) {
+                flush();
+                reportProgress.run();
+            }
+        }
+
+        void flush() {
+            bySlot.values().forEach(entries -> write(entries, writes));
+            bySlot.clear();
+            bytes = 0;
         }
     }
 

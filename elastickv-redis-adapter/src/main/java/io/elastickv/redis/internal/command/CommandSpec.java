@@ -67,6 +67,16 @@ public final class CommandSpec {
     private @Nullable DataCommand dataCommand;
     private @Nullable DataCommand inScripts;
     private @Nullable Handler shortcut;
+
+    /** Chooses when a call starts, because an earlier {@code CONFIG SET} in the pipeline may enable notifications. */
+    private final Handler shortcutIfAllowed = call -> {
+        if (takesShortcut()) {
+            Objects.requireNonNull(shortcut).handle(call);
+        } else {
+            call.runAtLeader();
+        }
+    };
+
     private String group = "generic";
     private String since = "1.0.0";
     private String complexity = "O(1)";
@@ -209,8 +219,8 @@ public final class CommandSpec {
         if (handler != null) {
             return handler;
         }
-        if (takesShortcut()) {
-            return Objects.requireNonNull(shortcut);
+        if (shortcut != null) {
+            return shortcutIfAllowed;
         }
         Objects.requireNonNull(dataCommand, name);
         return blocks() ? table.blockingHandler() : Call::runAtLeader;

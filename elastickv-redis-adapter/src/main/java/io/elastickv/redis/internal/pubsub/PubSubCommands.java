@@ -6,6 +6,7 @@ import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.internal.Message;
 import io.elastickv.api.internal.MessageBus;
 import io.elastickv.api.internal.MessageBus.Scope;
+import io.elastickv.redis.internal.command.Arguments;
 import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.CommandException;
 import io.elastickv.redis.internal.command.CommandSpec;
@@ -17,6 +18,8 @@ import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 public final class PubSubCommands {
     /** Only messages up to this size share a commit, so that a full group stays far below the limits of a batch. */
     private static final int MAX_MERGED_BYTES = 4096;
+
+    /** Every message is matched against every pattern, in a time that grows with the length of the pattern. */
+    private static final int MAX_PATTERN_BYTES = 4096;
 
     private static final List<String> HELP = List.of(
             "CHANNELS [<pattern>]",
@@ -64,18 +70,18 @@ public final class PubSubCommands {
                 .since("2.8.0")
                 .complexity("Depends on subcommand.")
                 .doc("Describes the subscriptions of the whole cluster.", "");
-        sub(pubsub, "channels", -2, "Lists the channels that have subscribers.", "[pattern]")
-                .does(call -> names(call, Scope.CHANNEL));
-        sub(pubsub, "numsub", -2, "Counts the subscribers of channels.", "[channel [channel ...]]")
-                .does(call -> counts(call, Scope.CHANNEL));
-        sub(pubsub, "numpat", 2, "Counts the patterns that have subscribers.", "")
-                .does(call -> call.reply(bus(call).names(Scope.PATTERN), names -> Reply.integer(names.size())));
-        sub(pubsub, "shardchannels", -2, "Lists the shard channels that have subscribers.", "[pattern]")
+        sub(pubsub, "channels", -2, (bus, in) -> names(bus, in, Scope.CHANNEL))
+                .doc("Lists the channels that have subscribers.", "[pattern]");
+        sub(pubsub, "numsub", -2, (bus, in) -> counts(bus, in, Scope.CHANNEL))
+                .doc("Counts the subscribers of channels.", "[channel [channel ...]]");
+        sub(pubsub, "numpat", 2, (bus, in) -> bus.names(Scope.PATTERN).thenApply(names -> Reply.integer(names.size())))
+                .doc("Counts the patterns that have subscribers.", "");
+        sub(pubsub, "shardchannels", -2, (bus, in) -> names(bus, in, Scope.SHARD_CHANNEL))
                 .since("7.0.0")
-                .does(call -> names(call, Scope.SHARD_CHANNEL));
-        sub(pubsub, "shardnumsub", -2, "Counts the subscribers of shard channels.", "[shardchannel [shardchannel ...]]")
+                .doc("Lists the shard channels that have subscribers.", "[pattern]");
+        sub(pubsub, "shardnumsub", -2, (bus, in) -> counts(bus, in, Scope.SHARD_CHANNEL))
                 .since("7.0.0")
-                .does(call -> counts(call, Scope.SHARD_CHANNEL));
+                .doc("Counts the subscribers of shard channels.", "[shardchannel [shardchannel ...]]");
         pubsub.sub("help", 2)
                 .flags("loading stale")
                 .since("6.2.0")
@@ -97,8 +103,13 @@ public final class PubSubCommands {
         String syntax = noun + " [" + noun + " ...]";
         CommandSpec subscribe = table.add(on, -2)
                 .doc("Starts to receive messages.", syntax)
-                .onArrival(call -> new SubscriptionChange(call, on, scope)
-                        .subscribe(arguments(call, 1), bus(call), server.timeout()));
+                .onArrival(call -> {
+                    if (scope == Scope.PATTERN) {
+                        checkPatterns(call, 1);
+                    }
+                    return new SubscriptionChange(call, on, scope)
+                            .subscribe(arguments(call, 1), bus(call), server.timeout());
+                });
         CommandSpec unsubscribe = table.add(off, -1)
                 .doc("Stops receiving messages.", "[" + syntax + "]")
                 .onArrival(call -> new SubscriptionChange(call, off, scope).unsubscribe(arguments(call, 1)));
@@ -128,37 +139,48 @@ public final class PubSubCommands {
                         calls -> new Publisher(bus(calls.get(0)), server.timeout()).publish(calls, sharded));
     }
 
-    private static CommandSpec sub(CommandSpec pubsub, String name, int arity, String summary, String syntax) {
+    private CommandSpec sub(
+            CommandSpec pubsub,
+            String name,
+            int arity,
+            BiFunction<MessageBus, Arguments, CompletableFuture<Reply>> query) {
         return pubsub.sub(name, arity)
                 .flags("pubsub loading stale")
                 .since("2.8.0")
                 .complexity("O(N) where N is the number of nodes and names")
-                .doc(summary, syntax)
-                .alone();
+                .alone()
+                .inScripts(in -> query.apply(Objects.requireNonNull(bus), in).join())
+                .does(call -> call.reply(query.apply(bus(call), call)));
     }
 
-    private static List<Bytes> arguments(Call call, int first) {
-        return IntStream.range(first, call.size()).mapToObj(call::bytes).toList();
-    }
-
-    private void names(Call call, Scope scope) {
-        if (call.size() > 3) {
-            throw new CommandException(
-                    "ERR unknown subcommand or wrong number of arguments for '" + call.text(1) + "'. Try PUBSUB HELP.");
+    private static void checkPatterns(Arguments in, int first) {
+        if (IntStream.range(first, in.size()).anyMatch(i -> in.raw(i).length > MAX_PATTERN_BYTES)) {
+            throw new CommandException("ERR pattern too long: use at most " + MAX_PATTERN_BYTES + " bytes");
         }
-        Glob pattern = call.size() == 3 ? Glob.of(call.raw(2), false) : null;
-        call.reply(
-                bus(call).names(scope),
-                names -> Reply.array(names.stream()
+    }
+
+    private static List<Bytes> arguments(Arguments in, int first) {
+        return IntStream.range(first, in.size()).mapToObj(in::bytes).toList();
+    }
+
+    private static CompletableFuture<Reply> names(MessageBus bus, Arguments in, Scope scope) {
+        if (in.size() > 3) {
+            throw new CommandException(
+                    "ERR unknown subcommand or wrong number of arguments for '" + in.text(1) + "'. Try PUBSUB HELP.");
+        }
+        checkPatterns(in, 2);
+        Glob pattern = in.size() == 3 ? Glob.of(in.raw(2), false) : null;
+        return bus.names(scope)
+                .thenApply(names -> Reply.array(names.stream()
                         .map(UnsafeBytes::array)
                         .filter(name -> pattern == null || pattern.matches(name))
                         .map(Reply::bulk)
                         .toList()));
     }
 
-    private void counts(Call call, Scope scope) {
-        List<Bytes> names = arguments(call, 2);
-        call.reply(bus(call).count(scope, names, false), counts -> {
+    private static CompletableFuture<Reply> counts(MessageBus bus, Arguments in, Scope scope) {
+        List<Bytes> names = arguments(in, 2);
+        return bus.count(scope, names, false).thenApply(counts -> {
             List<Reply> items = new ArrayList<>();
             for (int i = 0; i < counts.length; i++) {
                 items.add(Reply.bulk(UnsafeBytes.array(names.get(i))));

@@ -5,6 +5,7 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.KeyspaceEvents;
 import io.elastickv.api.internal.Message;
 import io.elastickv.api.internal.MessageBus;
 import io.elastickv.api.internal.MessageBus.Scope;
@@ -64,14 +65,20 @@ final class Publisher implements Messaging {
         }
     }
 
+    /** Returns the events to publish. A configured setting must not make writes fail during a rolling upgrade. */
+    private KeyspaceEvents events() {
+        KeyspaceEvents events = bus.keyspaceEvents();
+        return events.enabled() && bus.isAvailable() ? events : KeyspaceEvents.NONE;
+    }
+
     @Override
     public boolean notifies() {
-        return bus.keyspaceEvents().enabled();
+        return events().enabled();
     }
 
     @Override
     public boolean notifiesOfNewKeys() {
-        return bus.keyspaceEvents().reportsNewKeys();
+        return events().reportsNewKeys();
     }
 
     @Override
@@ -95,7 +102,7 @@ final class Publisher implements Messaging {
         /** Publishes the notifications in the key's slot, so that they add no further shard to the commit. */
         @Override
         public boolean event(char eventClass, String event, Bytes storeKey) {
-            List<Message> messages = bus.keyspaceEvents().messages(eventClass, event, storeKey);
+            List<Message> messages = events().messages(eventClass, event, storeKey);
             for (Message message : messages) {
                 outgoing.add(new Outgoing(message, KeySlot.of(storeKey)));
             }

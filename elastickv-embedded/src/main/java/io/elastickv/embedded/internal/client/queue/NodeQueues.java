@@ -86,6 +86,16 @@ public final class NodeQueues {
         return QueueKeys.of(key).name;
     }
 
+    /** Returns whether a key of the queues' hidden space holds the content of a message. */
+    public static boolean isMessage(Bytes key) {
+        return QueueKeys.of(key).isMessage(key);
+    }
+
+    /** Returns whether a key of the queues' hidden space holds the counters of a queue. */
+    public static boolean isHead(Bytes key) {
+        return QueueKeys.of(key).head.equals(key);
+    }
+
     /** Atomically deletes all entries of a queue except its directory entry, and returns their number. */
     public static CompletableFuture<Long> deleteEntries(Store store, String name) {
         return new QueueKeys(name).everything(store).async().delete();

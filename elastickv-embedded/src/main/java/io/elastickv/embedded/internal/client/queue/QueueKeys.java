@@ -96,6 +96,11 @@ final class QueueKeys {
         return key(start(MESSAGE, Long.BYTES).putLong(id));
     }
 
+    /** Returns whether a key of this queue is the key of a message. */
+    boolean isMessage(Bytes key) {
+        return HiddenKeys.nameOf(key)[prefix.length] == MESSAGE;
+    }
+
     /** Returns the key of the entry that holds the current time of a timer that a consumer has extended. */
     Bytes extension(long id) {
         return key(start(EXTENSION, Long.BYTES).putLong(id));
