@@ -114,7 +114,6 @@
                         <include>io/elastickv/embedded/OffHeapRangesIT.java</include>
                         <include>io/elastickv/embedded/OffHeapStoreIT.java</include>
                         <include>io/elastickv/embedded/SessionsIT.java</include>
-                        <include>io/elastickv/embedded/TopicsOnClusterIT.java</include>
                         <include>io/elastickv/embedded/TransactionsIT.java</include>
                         <include>io/elastickv/embedded/WaitQueuesIT.java</include>
                         <include>io/elastickv/embedded/WatchIT.java</include>
@@ -154,6 +153,7 @@
                                 <include>io/elastickv/embedded/ReplicationSafetyIT.java</include>
                                 <include>io/elastickv/embedded/ServicesChaosIT.java</include>
                                 <include>io/elastickv/embedded/SnapshotSafetyIT.java</include>
+                                <include>io/elastickv/embedded/TopicsOnClusterIT.java</include>
                                 <include>io/elastickv/embedded/TransactionReadsIT.java</include>
                                 <include>io/elastickv/embedded/WatchHistoryIT.java</include>
                                 <include>io/elastickv/embedded/WatchListenerIT.java</include>

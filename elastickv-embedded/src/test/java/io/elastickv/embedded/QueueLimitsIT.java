@@ -34,6 +34,9 @@ class QueueLimitsIT {
             Ballast.fill(cluster);
             assertThatThrownBy(() -> queue.enqueue("d")).isInstanceOf(OverloadedException.class);
 
+            cluster.node(0)
+                    .topic("news", Codecs.utf8())
+                    .publish("a topic stores nothing, so a full node accepts the message");
             assertThat(queue.receive(PATIENCE).orElseThrow().reject(Duration.ZERO))
                     .isTrue();
             for (int i = 0; i < 3; i++) {

@@ -59,7 +59,7 @@ public final class NodeMessages implements MessageBus {
         this.setting = new EventSetting(background, polls, peers);
         this.stream = new MessageStream(background, polls, threads, subscriptions, setting);
         this.windows = new PublishWindows(
-                background,
+                background::callback,
                 message -> CompletableFuture.allOf(stream.awaitFetched(message), peers.ask(message, answer -> true)));
         rpc.register(RpcMethods.SUBSCRIPTIONS, (from, payload, responder) -> {
             PeerRequest request = ByteReader.decode("a request about subscriptions", payload, PeerRequest::read);
@@ -128,7 +128,16 @@ public final class NodeMessages implements MessageBus {
                 .sum();
         return ThirdVersion.await(caller)
                 .thenCompose(active -> windows.submit(
-                        slot, bytes, blocking, () -> commit(caller.until(deadlineNanos), slot, messages)));
+                        firstSlotOfShard(slot),
+                        slot,
+                        bytes,
+                        blocking,
+                        () -> commit(caller.until(deadlineNanos), slot, messages)));
+    }
+
+    private int firstSlotOfShard(int slot) {
+        List<SlotRange> shards = store.byOwner(0, slot);
+        return shards.isEmpty() ? 0 : shards.get(shards.size() - 1).first();
     }
 
     private static CompletableFuture<Long> commit(Store caller, int slot, List<Message> messages) {

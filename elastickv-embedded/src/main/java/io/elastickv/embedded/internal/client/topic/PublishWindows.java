@@ -1,9 +1,6 @@
 package io.elastickv.embedded.internal.client.topic;
 
-import io.elastickv.api.KeySlot;
 import io.elastickv.api.OverloadedException;
-import io.elastickv.api.SlotRange;
-import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import java.time.Duration;
@@ -14,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -26,10 +24,12 @@ import java.util.function.Supplier;
  * connected nodes to confirm the latest message. Further messages wait while the window is full.
  */
 final class PublishWindows {
-    private static final long WINDOW_BYTES = Math.min(1 << 20, MemoryLimits.HERE.inFlightBytes() / 4);
+    static final long WINDOW_BYTES = Math.min(1 << 20, MemoryLimits.HERE.inFlightBytes() / 4);
 
     /** The space that a message needs in the watch history, in addition to its channel and payload. */
     static final int HISTORY_BYTES_PER_MESSAGE = 600;
+
+    private static final PeerRequest.Fetched NO_MESSAGE = new PeerRequest.Fetched(0, 0);
 
     private record Publication(
             int slot, long bytes, Supplier<CompletableFuture<Long>> commit, CompletableFuture<Long> result) {}
@@ -43,10 +43,11 @@ final class PublishWindows {
         /** The part of {@link #usedBytes} that is committed, and for which no confirmation has been requested yet. */
         long committedBytes;
 
-        PeerRequest.Fetched latest = new PeerRequest.Fetched(0, 0);
+        /** The latest message among {@link #committedBytes}. */
+        PeerRequest.Fetched latest = NO_MESSAGE;
     }
 
-    private final Store store;
+    private final Executor executor;
     private final Function<PeerRequest.Fetched, CompletableFuture<?>> confirmation;
 
     /** The windows, by the first slot of their shard. */
@@ -55,23 +56,20 @@ final class PublishWindows {
     private long waitingBytes;
 
     /** @param confirmation returns a future that completes when the nodes have fetched a message, or soon afterwards */
-    PublishWindows(Store store, Function<PeerRequest.Fetched, CompletableFuture<?>> confirmation) {
-        this.store = store;
+    PublishWindows(Executor executor, Function<PeerRequest.Fetched, CompletableFuture<?>> confirmation) {
+        this.executor = executor;
         this.confirmation = confirmation;
     }
 
     /**
      * Runs a commit as soon as the window of its shard has room.
      *
+     * @param firstSlot the first slot of the shard that owns {@code slot}
      * @param blocking whether a thread waits for the result, in which case a busy node does not refuse the commit
      * @param commit publishes the messages, and returns the version of the commit
      */
-    CompletableFuture<Long> submit(int slot, long bytes, boolean blocking, Supplier<CompletableFuture<Long>> commit) {
-        int firstSlot = store.byOwner(0, KeySlot.COUNT - 1).stream()
-                .mapToInt(SlotRange::first)
-                .filter(first -> first <= slot)
-                .max()
-                .orElse(0);
+    CompletableFuture<Long> submit(
+            int firstSlot, int slot, long bytes, boolean blocking, Supplier<CompletableFuture<Long>> commit) {
         Publication publication = new Publication(slot, bytes, commit, new CompletableFuture<>());
         Window window;
         synchronized (this) {
@@ -104,6 +102,9 @@ final class PublishWindows {
             toConfirm = window.committedBytes >= WINDOW_BYTES / 2 ? window.committedBytes : 0;
             window.committedBytes -= toConfirm;
             latest = window.latest;
+            if (toConfirm > 0) {
+                window.latest = NO_MESSAGE; // After a loss of data, later commits can have lower versions.
+            }
         }
         if (toConfirm > 0) {
             Futures.consume(
@@ -137,6 +138,6 @@ final class PublishWindows {
         synchronized (this) {
             window.usedBytes -= bytes;
         }
-        store.callback(() -> advance(window)); // A direct call would recurse if many commits fail immediately.
+        executor.execute(() -> advance(window)); // A direct call would recurse if many commits fail immediately.
     }
 }
