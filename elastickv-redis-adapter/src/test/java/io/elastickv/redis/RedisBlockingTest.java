@@ -11,9 +11,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests blocking commands through the connections of one node. */
 @Timeout(300)
+@ExtendWith(SharedNode.class)
 class RedisBlockingTest {
 
     private final List<RawClient> clients = new ArrayList<>();

@@ -8,8 +8,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the settings and the commands that concern how a value is stored. */
+@ExtendWith(SharedNode.class)
 class RedisEncodingsTest {
 
     private RawClient client;

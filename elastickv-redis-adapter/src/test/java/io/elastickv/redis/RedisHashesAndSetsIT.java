@@ -13,8 +13,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the commands for hashes, sets and bits, mostly by comparing their replies with those of a real Redis. */
+@ExtendWith(SharedNode.class)
 class RedisHashesAndSetsIT {
 
     private static final int MANY = 5_000;

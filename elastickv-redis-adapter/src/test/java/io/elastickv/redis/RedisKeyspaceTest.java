@@ -16,9 +16,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests databases, types and commands across slots on a real node. */
 @Timeout(300)
+@ExtendWith(SharedNode.class)
 class RedisKeyspaceTest {
 
     private static final Map<String, List<String>> PLACEHOLDERS = Map.of(

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the keyspace notifications of lists and sorted sets. */
 @Timeout(300)
+@ExtendWith(SharedNode.class)
 class RedisListAndSortedSetEventsTest {
 
     private static final String CHANNEL = "__keyspace@0__:k";

@@ -9,9 +9,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Compares the list commands with those of a real Redis server. */
 @Timeout(300)
+@ExtendWith(SharedNode.class)
 class RedisListsTest {
 
     private static final List<String> TEMPLATES =

@@ -10,9 +10,11 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests that commands on large collections fail with an error instead of exhausting a heap of 128 MB. */
 @Timeout(300)
+@ExtendWith(SharedNode.class)
 class RedisOnSmallHeapIT {
 
     private static final String PORT = "Redis port: ";

@@ -13,9 +13,11 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Checks the replies of pipelined commands that the adapter combines, and of commands behind a failed command. */
 @Timeout(120)
+@ExtendWith(SharedNode.class)
 class RedisPipelineTest {
 
     private static final List<String> COMMANDS = List.of(

@@ -12,11 +12,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the output of a subscriber and of a second client with the output that a real Redis server sends. */
 @Timeout(300)
+@ExtendWith(SharedNode.class)
 class RedisPubSubDifferentialIT {
     private static final Path SERVER = Path.of("/usr/bin/redis-server");
     private static final String MARKER = "end-of-step";

@@ -11,10 +11,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the limits and the permissions of publish and subscribe on one node. */
 @Timeout(300)
+@ExtendWith(SharedNode.class)
 class RedisPubSubIT {
 
     @Test

@@ -7,8 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests requests whose memory use is far greater than their own size. */
+@ExtendWith(SharedNode.class)
 class RedisRequestLimitsTest {
 
     @Test

@@ -8,9 +8,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the commands that take several keys in different slots. */
 @Timeout(300)
+@ExtendWith(SharedNode.class)
 class RedisSeveralKeysTest {
 
     @Test

@@ -11,9 +11,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Compares the sorted set commands with those of a real Redis server. */
 @Timeout(300)
+@ExtendWith(SharedNode.class)
 class RedisSortedSetsTest {
 
     private static final String COMMANDS = """

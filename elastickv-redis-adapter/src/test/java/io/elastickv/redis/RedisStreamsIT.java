@@ -9,8 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the commands for streams, mostly by comparing their replies with those of a real Redis. */
+@ExtendWith(SharedNode.class)
 class RedisStreamsIT {
 
     private static final String MAX = Long.toUnsignedString(-1);

@@ -15,8 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests how a request treats commands that fail, using commands that exist only in this test. */
+@ExtendWith(SharedNode.class)
 class ExecutionTest {
 
     private static final Reply FAILED = Reply.error("ERR halfway");

@@ -20,8 +20,10 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the stored form of streams, and how many store operations a change of a stream needs. */
+@ExtendWith(SharedNode.class)
 class StreamStorageIT {
 
     private static final HexFormat HEX = HexFormat.of();
