@@ -141,8 +141,9 @@ final class Importer {
     }
 
     /**
-     * Deletes an existing queue before its first entry is restored. The restored queue would not know the existing
-     * messages, and could neither deliver nor delete them.
+     * Deletes the existing queue with the given name, unless this import has already done so. The deletion must precede
+     * the restoring of that queue's entries. Otherwise, the existing messages would remain beside the restored ones,
+     * but the restored queue would have no record of them and could neither deliver nor delete them.
      */
     private void emptyQueue(String name, RepeatedWrites writes) {
         writes.add(0, 0, target -> NodeQueues.deleteEntries(store, name).thenApply(deleted -> 0));

@@ -358,8 +358,10 @@ public final class CommandSpec {
     }
 
     /**
-     * Declares store keys that the command uses although no argument names them. The keys are fetched in advance, and
-     * order the command among the other commands of its connection.
+     * Declares store keys that the command uses but that cannot be taken directly from its arguments, such as the key
+     * in the target database of {@code MOVE}. Like the command's other keys, these keys are fetched before the command
+     * runs. They also count when the adapter decides which earlier commands of the connection the command must wait
+     * for.
      */
     public CommandSpec alsoUses(Function<Arguments, List<Bytes>> storeKeys) {
         moreKeys = storeKeys;
@@ -434,8 +436,9 @@ public final class CommandSpec {
     }
 
     /**
-     * Sets a handler that gets the same result as the data command from one plain operation of the store. The handler
-     * calls {@link Call#runAtLeader()} for the cases that it does not cover.
+     * Sets a fast path for this command: a handler that uses one plain operation of the store, such as a get or a put,
+     * instead of running the command's {@link DataCommand} in a transaction. The handler must give the same result as
+     * the {@code DataCommand}. For the cases that it does not cover, the handler calls {@link Call#runAtLeader()}.
      */
     public CommandSpec shortcut(Handler value) {
         shortcut = value;

@@ -33,8 +33,9 @@ public final class CommandUnits {
     }
 
     /**
-     * Returns whether a command may share a transaction with commands on other keys. Before cluster version 3, no
-     * command may, because a commit then needs log entries for each slot and is slower than separate commands.
+     * Returns whether a command may share a transaction with commands on other keys. The result is always false until
+     * cluster version 3 is active. In earlier versions, a transaction needs separate log entries for each slot that it
+     * uses, so a shared transaction would be slower than separate commands.
      */
     public boolean canCombine(CommandSpec spec, Call call) {
         return spec.isCombinable(call) && runner.supportsCollections();

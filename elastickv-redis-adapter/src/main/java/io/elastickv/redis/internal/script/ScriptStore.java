@@ -22,9 +22,10 @@ import java.util.function.Function;
  * Keeps the sources of scripts in hidden entries of the store, so that every node can run a script by its digest.
  * Thread-safe.
  *
- * <p>A source that {@code SCRIPT LOAD} has stored stays until {@code SCRIPT FLUSH}. A source that {@code EVAL} has
- * stored is under a separate key, and the node that stored the source deletes it once 500 other such scripts have been
- * used more recently. An application that generates a new script for every call therefore cannot fill the store.
+ * <p>A script that {@code SCRIPT LOAD} has stored stays until {@code SCRIPT FLUSH}. The scripts that {@code EVAL}
+ * stores are limited in number, so that an application that generates a new script for every call cannot fill the
+ * store. Each node keeps the 500 most recently used of the scripts that it has stored for {@code EVAL}, and deletes the
+ * others. The two commands store a script under different keys, so this cleanup never removes a loaded script.
  *
  * <p>A node forgets at a restart which sources it has stored. Before its first new source, the node therefore adopts
  * all sources that {@code EVAL} has stored in the cluster, and treats them as its own.

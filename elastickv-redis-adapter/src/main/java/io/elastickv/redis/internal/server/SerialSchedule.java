@@ -161,8 +161,10 @@ final class SerialSchedule implements Schedule {
     }
 
     /**
-     * Marks the waiting commands that must not run after a failed command. After a timeout, the reads are refused too,
-     * because each of them could otherwise wait for a whole timeout in turn.
+     * Marks the queued commands of this connection that must be refused because the store could not run the command
+     * {@code failed}. If that command was a write that an overloaded node rejected, the queued writes are refused, so
+     * that they cannot take effect without it. If the command timed out or found the cluster unavailable, the queued
+     * writes and reads are both refused, because each read could otherwise wait for a whole timeout in turn.
      */
     private void refuseWaiting(PendingCall failed, Reply.Failure failure) {
         Reply refusal = Failures.refusalAfter(failure);

@@ -35,8 +35,9 @@ final class QueueKeys {
         /** The received messages, by the time at which they are delivered again. */
         RECEIVED('r'),
         /**
-         * The messages that have been received for the last time. Such a message is a dead letter once its time has
-         * passed, so no write is needed when the visibility timeout ends.
+         * The messages that are in their last permitted delivery or have used it up, by the end of their visibility
+         * timeout. A message in this range counts as a dead letter as soon as that time lies in the past, so becoming a
+         * dead letter needs no write.
          */
         LAST_DELIVERY('l');
 
