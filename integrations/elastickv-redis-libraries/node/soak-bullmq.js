@@ -1,9 +1,9 @@
-// The workload of BullMqChaosIT. Runs a BullMQ producer and a worker on each node until standard input is closed, and
+// The workload of BullMqChaosIT. Runs BullMQ producers and a worker on each node until standard input is closed, and
 // then checks that every job whose addition was acknowledged is completed with the right result.
 const assert = require('node:assert/strict');
 const { once } = require('node:events');
 const { Queue, Worker } = require('bullmq');
-const { servers, unique, until, run, sleep } = require('./support');
+const { servers, range, unique, until, run, sleep } = require('./support');
 
 const name = unique('soak');
 const acknowledged = [];
@@ -28,7 +28,7 @@ async function produce(queue, producer) {
     } catch (error) {
       countError(error);
     }
-    await sleep(100);
+    await sleep(250);
   }
 }
 
@@ -52,7 +52,7 @@ run(async () => {
   const options = { concurrency: 4, maxStalledCount: 1000 };
   const workers = servers.map((connection) => new Worker(name, work, { connection, ...options }).on('error', countError));
   await Promise.all([...queues, ...workers].map((each) => each.waitUntilReady()));
-  const producers = queues.map(produce);
+  const producers = range(4 * queues.length).map((n) => produce(queues[n % queues.length], n));
   console.log('started');
   await once(process.stdin.resume(), 'end');
   producing = false;
