@@ -2,7 +2,10 @@ package io.elastickv.redis;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.embedded.LocalCluster;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -10,11 +13,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests that commands on large collections fail with an error instead of exhausting a heap of 128 MB. */
 @Timeout(300)
-@ExtendWith(SharedNode.class)
 class RedisOnSmallHeapIT {
 
     private static final String PORT = "Redis port: ";
@@ -24,7 +25,13 @@ class RedisOnSmallHeapIT {
         private Server() {}
 
         public static void main(String[] arguments) throws IOException {
-            System.out.println(PORT + SharedNode.adapter().address().getPort());
+            LocalCluster cluster = LocalCluster.builder().nodes(1).shards(4).startAndAwaitReady();
+            RedisAdapter adapter = RedisAdapter.builder(cluster.node(0))
+                    .bind("127.0.0.1", 0)
+                    .timeout(SharedNode.TIMEOUT)
+                    .start();
+            await().atMost(SharedNode.TIMEOUT).until(NodeInternals.of(cluster.node(0))::supportsCollections);
+            System.out.println(PORT + adapter.address().getPort());
             System.in.readAllBytes();
             System.exit(0);
         }
