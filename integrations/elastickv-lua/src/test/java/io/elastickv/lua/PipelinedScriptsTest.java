@@ -9,6 +9,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Pipeline;
+import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.exceptions.JedisNoScriptException;
 
 /** Tests scripts that a client sends in a pipeline, which can share a commit. */
@@ -56,6 +57,29 @@ final class PipelinedScriptsTest {
                     .filteredOn(Long.class::isInstance)
                     .hasSameSizeAs(kept);
             assertThat(jedis.lrange("pipelined:kept", 0, -1)).isEqualTo(kept);
+        }
+    }
+
+    @Test
+    void aScriptRunsWithTheRulesOfTheUserWhoSentIt() {
+        try (Jedis jedis = ScriptCluster.connect(0)) {
+            String script = "return redis.call('INCR', 'pipelined:guarded')";
+            jedis.eval(script);
+            Pipeline pipeline = jedis.pipelined();
+            pipeline.sendCommand(Command.AUTH, "limited", "secret");
+            pipeline.get("mine:1");
+            pipeline.eval(script);
+            pipeline.sendCommand(Command.AUTH, "default", "any");
+            for (int i = 0; i < 10; i++) {
+                pipeline.eval(script);
+            }
+            pipeline.sendCommand(Command.AUTH, "limited", "secret");
+
+            List<Object> replies = pipeline.syncAndReturnAll();
+            assertThat(replies.get(2)).asString().contains("The user executing the script can't");
+            assertThat(replies.subList(4, 14))
+                    .containsExactlyElementsOf(
+                            LongStream.rangeClosed(2, 11).boxed().toList());
         }
     }
 

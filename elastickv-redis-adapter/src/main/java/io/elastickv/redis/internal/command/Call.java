@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
+import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -21,6 +22,12 @@ public abstract class Call extends Arguments {
 
     /** Returns the client that sent the request. */
     public abstract ClientState client();
+
+    /**
+     * Returns the client's user at the time when the request arrived, or null if the client had not authenticated. A
+     * later {@code AUTH} or {@code RESET} can change the client's user before this call runs.
+     */
+    public abstract @Nullable User user();
 
     /** Returns whether the client had selected RESP3 when the request arrived. */
     public abstract boolean resp3();

@@ -9,6 +9,7 @@ import io.elastickv.api.Transaction;
 import io.elastickv.api.UpgradeStatus;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -145,7 +146,7 @@ public final class CommandRunner {
     /** Runs one command for a call. See {@link Call#attempt}. */
     CompletableFuture<Reply> run(Call call, byte[][] command, @Nullable Bytes wokenBy) {
         Request.Step step = new Request.Step(command, call.database(), call.resp3());
-        return run(call.client(), List.of(step), true, wokenBy, Map.of())
+        return run(call.user(), List.of(step), true, wokenBy, Map.of())
                 .thenApply(result ->
                         result instanceof Reply.Array all ? all.items().get(0) : result);
     }
@@ -168,11 +169,11 @@ public final class CommandRunner {
         });
     }
 
-    /** Runs pipelined calls in one request, without completing the calls. */
+    /** Runs pipelined calls of one user in one request, without completing the calls. */
     CompletableFuture<Reply> runTogether(List<? extends Call> calls) {
         List<Request.Step> steps = new ArrayList<>(calls.size());
         calls.forEach(call -> steps.add(new Request.Step(call.arguments(), call.database(), call.resp3())));
-        return run(calls.get(0).client(), steps, false, null, Map.of());
+        return run(calls.get(0).user(), steps, false, null, Map.of());
     }
 
     private void runOneByOne(List<? extends Call> calls, int index) {
@@ -193,7 +194,7 @@ public final class CommandRunner {
 
     /** Runs commands atomically. The future completes with the result of {@link Execution#execute()}. */
     CompletableFuture<Reply> run(
-            ClientState client,
+            @Nullable User user,
             List<Request.Step> steps,
             boolean mayBlock,
             @Nullable Bytes wokenBy,
@@ -218,7 +219,7 @@ public final class CommandRunner {
             feature = Databases.FEATURE;
         }
         List<Bytes> keys = distinct.isEmpty() ? List.of(unusedKey()) : List.copyOf(distinct);
-        String rules = scripts ? Permissions.rulesForScripts(client.user()) : "";
+        String rules = scripts ? Permissions.rulesForScripts(user) : "";
         Request request = new Request(steps, mayBlock, wokenBy, rules, watched);
         return feature == null ? submit(request, keys) : submitIfSupported(feature, request, keys);
     }

@@ -1,7 +1,9 @@
 package io.elastickv.redis.internal.command;
 
+import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** A call that the adapter makes on behalf of a client's call, and whose reply goes to a callback. */
 final class DerivedCall extends Call {
@@ -25,6 +27,11 @@ final class DerivedCall extends Call {
     @Override
     public ClientState client() {
         return origin.client();
+    }
+
+    @Override
+    public @Nullable User user() {
+        return origin.user();
     }
 
     @Override

@@ -122,7 +122,7 @@ public final class Exec implements Handler {
         if (watched == null) {
             return CompletableFuture.completedFuture(Replies.NULL_ARRAY);
         }
-        return call.runner().run(call.client(), steps, false, null, watched).exceptionally(Failures::replyTo);
+        return call.runner().run(call.user(), steps, false, null, watched).exceptionally(Failures::replyTo);
     }
 
     private CompletableFuture<Reply> finish(Call call, Reply result) {

@@ -1,6 +1,7 @@
 package io.elastickv.redis.internal.server;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.ClientState;
 import io.elastickv.redis.internal.command.CommandRunner;
@@ -23,6 +24,7 @@ final class PendingCall extends Call {
 
     private final CommandPipeline pipeline;
     private final int database;
+    private final @Nullable User user;
     private long requestBytes;
 
     /** The requested command, or null if the command does not exist. */
@@ -84,6 +86,7 @@ final class PendingCall extends Call {
         super(arguments);
         this.pipeline = pipeline;
         this.database = pipeline.client().database();
+        this.user = pipeline.client().user();
         long bytes = 64;
         for (byte[] argument : arguments) {
             bytes += argument.length + 32L;
@@ -154,6 +157,11 @@ final class PendingCall extends Call {
     @Override
     public int database() {
         return database;
+    }
+
+    @Override
+    public @Nullable User user() {
+        return user;
     }
 
     @Override

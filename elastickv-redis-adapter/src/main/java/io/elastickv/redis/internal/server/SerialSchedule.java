@@ -1,6 +1,7 @@
 package io.elastickv.redis.internal.server;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandUnits;
 import io.elastickv.redis.internal.command.Failures;
@@ -117,6 +118,8 @@ final class SerialSchedule implements Schedule {
         int scripts = 0;
         int keys = 0;
         long bytes = 0;
+        // All scripts of a unit run with the access rules of one user.
+        User user = waiting.element().user();
         for (PendingCall call : waiting) {
             scripts += specOf(call).group().equals("scripting") ? 1 : 0;
             keys += call.keys.length;
@@ -126,6 +129,7 @@ final class SerialSchedule implements Schedule {
                     || keys > MAX_KEYS
                     || bytes > MAX_BYTES
                     || call.refusal != null
+                    || !Objects.equals(call.user(), user)
                     || !condition.test(call)) {
                 break;
             }
