@@ -200,6 +200,18 @@ class ToolIT {
     }
 
     @Test
+    void topicsAreListedWithTheirSubscribers() {
+        var topic = node.topic("news", Codecs.utf8());
+        try (Watch.Registration first = topic.subscribe(message -> {});
+                Watch.Registration second = topic.subscribe(message -> {})) {
+            await().atMost(PATIENCE).untilAsserted(() -> {
+                assertThat(run(ExitCode.OK, "collections")).containsPattern("topic +news +2 +- +- +- +-");
+                assertThat(run(ExitCode.OK, "collections", "--json")).contains("\"kind\":\"TOPIC\"");
+            });
+        }
+    }
+
+    @Test
     void namesWithControlCharactersAreEscaped() throws Exception {
         String name = "red\u001b[31m\nline";
         String escaped = "red\\x1b[31m\\x0aline";

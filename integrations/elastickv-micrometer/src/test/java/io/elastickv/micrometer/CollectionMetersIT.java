@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Codecs;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Watch;
 import io.elastickv.embedded.LocalCluster;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -36,6 +37,7 @@ class CollectionMetersIT {
                     .toList()
                     .forEach(CompletableFuture::join);
             node.queue("q100", Codecs.utf8()).enqueue("b", Duration.ofHours(1));
+            Watch.Registration subscription = node.topic("news", Codecs.utf8()).subscribe(message -> {});
             new ElastickvMetrics(node)
                     .withCollectionInterval(Duration.ofMillis(1))
                     .bindTo(meters);
@@ -46,11 +48,14 @@ class CollectionMetersIT {
                         .containsOnly(1.0);
                 assertThat(values("queue.messages", "name", "q100", "state", "delayed"))
                         .containsExactly(1.0);
+                assertThat(values("topic.subscribers", "name", "news")).containsExactly(1.0);
             });
+            subscription.close();
             node.queue("q100", Codecs.utf8()).clear();
             await().atMost(PATIENCE).untilAsserted(() -> {
                 assertThat(values("queue.messages", "name", "q100")).isEmpty();
                 assertThat(values("queue.messages", "name", "q200")).hasSize(4);
+                assertThat(values("topic.subscribers")).isEmpty();
             });
         }
     }

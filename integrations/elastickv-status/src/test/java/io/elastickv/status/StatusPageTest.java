@@ -134,13 +134,16 @@ final class StatusPageTest {
                 "collections",
                 () -> List.of(
                         new CollectionInfo(CollectionInfo.Kind.QUEUE, "<b>jobs", 6, Optional.of(counts)),
-                        new CollectionInfo(CollectionInfo.Kind.SORTED_SET, "of:" + SESSION_ID, 9, Optional.empty())));
+                        new CollectionInfo(CollectionInfo.Kind.SORTED_SET, "of:" + SESSION_ID, 9, Optional.empty()),
+                        new CollectionInfo(CollectionInfo.Kind.TOPIC, "news", 2, Optional.empty())));
 
         assertThat(page.json(0, "")).doesNotContain("<");
         assertThat(data("").at("/collections/rows").findValuesAsText("name"))
-                .containsExactly("of:3f2a9c1e***", "<b>jobs");
+                .containsExactly("of:3f2a9c1e***", "<b>jobs", "news");
         assertThat(data("").at("/collections/rows/0/kind").asText()).isEqualTo("sorted set");
         assertThat(data("JOBS").at("/collections/rows/0/dead").asInt()).isEqualTo(4);
+        assertThat(data("news").at("/collections/rows/0/kind").asText()).isEqualTo("topic");
+        assertThat(data("news").at("/collections/rows/0/size").asInt()).isEqualTo(2);
     }
 
     @Test
