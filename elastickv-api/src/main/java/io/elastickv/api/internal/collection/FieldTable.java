@@ -23,9 +23,11 @@ import org.jspecify.annotations.Nullable;
  * followed by those bits. For example, a table with three buckets has bucket 3 (binary 11) for the hashes that start
  * with 1, bucket 4 (100) for those that start with 00, and bucket 5 (101) for those that start with 01.
  *
- * <p>A table with n buckets always uses the bucket numbers n to 2n - 1. The table grows by splitting bucket n into the
- * buckets 2n and 2n + 1, and shrinks by the reverse step. If there is only one bucket, that bucket is stored in the
- * collection's {@link Head} instead of in a page.
+ * <p>A table with n buckets always uses the bucket numbers n to 2n - 1. To grow, the table splits its lowest-numbered
+ * bucket, bucket n, into the buckets 2n and 2n + 1. For example, a table with the buckets 3, 4 and 5 splits bucket 3,
+ * and then has the buckets 4, 5, 6 and 7. To shrink, the table merges its two highest-numbered buckets again.
+ *
+ * <p>A table with only one bucket stores that bucket in the collection's {@link Head} instead of in a page.
  *
  * <p>A large entry is stored in a page of its own. The bucket then holds a link whose key is the field's hash.
  *

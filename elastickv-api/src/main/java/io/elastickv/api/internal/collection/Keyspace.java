@@ -105,9 +105,12 @@ public final class Keyspace {
     }
 
     /**
-     * Returns the approximate memory of the changes that wait for {@link #flush}. Only the keys that were used since
-     * the previous call are measured again, so a caller must look a collection up again before it changes the
-     * collection further.
+     * Returns the approximate memory of the changes that {@link #flush} has not written yet.
+     *
+     * <p>This method measures a key again only if the key has been accessed through this keyspace since the previous
+     * call. Changing a {@link StoredCollection} that was obtained before that call does not count as an access. After
+     * each call, the caller must therefore look a collection up again before changing it, or the next result can miss
+     * the change.
      */
     public long unflushedBytes() {
         for (State state : usedStates) {

@@ -6,10 +6,17 @@ import java.util.Arrays;
  * A cursor over the entries of an encoded node. A node is an immutable byte array that is searched in place and changed
  * by copying the array with one range replaced.
  *
- * <p>A node starts with one byte for its height, which is 0 for a leaf. Each entry that follows consists of two
- * numbers, the key and the value. The first number is twice the key's length, plus 1 if the entry is a <em>link</em> to
- * another page, and the second number is the value's length. The value of a link holds the number of that page and the
- * count of the entries that are stored under the page.
+ * <p>A node starts with one byte for its height, which is 0 for a leaf. The entries follow, and each entry has four
+ * fields:
+ *
+ * <ul>
+ *   <li>Twice the key's length, plus 1 if the entry is a <em>link</em>, that is, a reference to another page of the
+ *       collection.
+ *   <li>The value's length.
+ *   <li>The key.
+ *   <li>The value. The value of a link is the number of the linked page, followed by the count of the entries that are
+ *       stored under that page.
+ * </ul>
  */
 final class Node extends Input {
     static final byte[] NO_BYTES = {};

@@ -151,8 +151,12 @@ final class Importer {
     }
 
     /**
-     * Restores the timers and then the heads of the queues, after all messages have been restored. A running consumer
-     * would otherwise skip the messages that are still missing. The heads come last because they wake the consumers.
+     * Restores the bookkeeping entries of the queues, after all messages have been restored. These entries tell
+     * consumers which messages to receive, so restoring them earlier would make a running consumer skip the messages
+     * that are still missing.
+     *
+     * <p>The timers, which say when a delayed or received message is due, are restored first. Each queue's head, the
+     * entry with the queue's counters, is restored last, because writing the head wakes the waiting consumers.
      */
     private static void finishQueues(BackupContents contents, Gathering gathering, RepeatedWrites writes) {
         writes.awaitAll();

@@ -16,9 +16,10 @@ import java.util.List;
  *
  * @param slot the first slot that the wait set covers
  * @param setId the random number that identifies the wait set
- * @param sequence a counter by which the replica notices that it has missed added keys. The queries that add keys are
- *     numbered from 1, and query 1 creates the wait set. A query that adds no keys (a poll) repeats the number of the
- *     last adding query that was answered.
+ * @param sequence a counter that lets the replica notice that it has missed a query that added keys. The queries that
+ *     add keys are numbered 1, 2, 3 and so on, and query 1 creates the wait set. A query that adds no keys (a poll)
+ *     carries the highest of these numbers for which the caller has received an answer. If a poll carries 3 but the
+ *     replica has seen only 2, for example, the replica knows that it lacks some keys.
  * @param added the keys to add
  * @param received the tickets of the changed keys that the answer to the previous poll listed
  */

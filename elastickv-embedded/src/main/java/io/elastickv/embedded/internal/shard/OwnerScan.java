@@ -21,10 +21,10 @@ import org.slf4j.LoggerFactory;
  * Reads the owner records of a shard, a few at a time, and finds the collections whose pages are no longer needed (ADR
  * 0058). Only one thread at a time may use an instance, and that thread must not be an event loop.
  *
- * <p>The scan reads the local replica without a read index, so the scan may see an outdated state. An outdated state
- * can delay the removal of pages, but cannot cause the removal of pages that are in use. Pages are stored under their
- * collection's id, and the id of a deleted collection is never used again, so pages that were unused earlier are still
- * unused now.
+ * <p>This class may safely look for unused pages in the local replica without a read index, although the replica may be
+ * outdated. A collection's pages are stored under the collection's id, and the id of a deleted collection is never used
+ * again. Pages that were unused in an outdated state are therefore still unused now. An outdated replica can only delay
+ * the removal of unused pages.
  */
 public final class OwnerScan {
     private static final Logger LOG = LoggerFactory.getLogger(OwnerScan.class);

@@ -30,9 +30,10 @@ import org.slf4j.LoggerFactory;
  * Keeps the blocking commands of one adapter waiting until their keys have data. Thread-safe.
  *
  * <p>A blocking command, such as {@code BLPOP}, first runs once at the leader. If the command finds no data, the leader
- * returns the version of each key, and the command joins a queue of waiting commands ({@link WaitLine}) for each key.
- * The queue waits until the key's version differs from the version that had no data. A write is therefore noticed even
- * if it happens before the waiting has begun.
+ * returns the current version of each key, and the command joins a queue of waiting commands ({@link WaitLine}) for
+ * each key. If a key had no data for the command at version 7, for example, its queue waits until the key's version is
+ * no longer 7. Because versions are compared, the queue also notices a write that happens after the command ran but
+ * before the waiting began.
  *
  * <p>When a key changes, only the first command in the queue of commands that wait for the key runs again. If that
  * command gets data, the next command runs, and so on. As soon as a command finds no data, the whole queue waits for
@@ -219,10 +220,10 @@ public final class BlockedClients {
         for (int i = 0; i < result.keys().size(); i++) {
             WaitLine.Id id = new WaitLine.Id(result.keys().get(i), waiter.request.demand());
             WaitLine line = lines.get(id);
-            // If other commands already wait for this key, the new command just joins their line, and the key version
-            // that it saw is not needed. Either the line's first command is about to check the key or is checking it,
-            // or the line is waiting for the key to change from a version that had no data. In both cases, new data
-            // will be noticed.
+            // If a line of waiting commands already exists for this key, the new command only joins the line and starts
+            // no wait of its own. The line cannot miss new data. A sleeping line wakes up when the key changes from a
+            // version that had no data, or after a short pause if the store has failed. In a line that is awake, the
+            // first command checks the key now or soon.
             if (line == null) {
                 line = new WaitLine(id);
                 lines.put(id, line);
@@ -313,9 +314,9 @@ public final class BlockedClients {
             return;
         }
         Waiter first = line.waiters.first();
-        // Two cases can be skipped here without stalling the line, because this method will be called again. If the
-        // line's first command is already trying to get data from another of its keys, the call comes when that attempt
-        // ends. If that command's client has disconnected, the call comes when hangUp() removes the command.
+        // Do not run the first waiting command if it is already trying to get data from another of its keys, or if its
+        // client has disconnected. The commands behind it do not get stuck, because serve() is called again in both
+        // cases: when the running attempt ends, or when hangUp() removes the disconnected client's command.
         if (line.isAwake() && !first.attempting && !closed && !first.request.hungUp()) {
             attempt(first, line);
         }

@@ -112,9 +112,11 @@ public final class CommandRunner {
      * be wrongly false on a node that has just started, because the node does not know the cluster's version yet. The
      * future fails if the cluster is unavailable.
      *
-     * <p>If the cluster's upgrade status shows that the upgrade to version 3 is on hold or that a node runs an older
-     * release, false is the right result and no further waiting is needed. In the other cases, this method waits by
-     * counting hidden keys, an operation that the store delays until the version is known.
+     * <p>If {@code supportsCollections()} is false, this method reads the cluster's upgrade status. If the upgrade to
+     * version 3 is on hold or a node runs an older release, false is the right result, and the future completes without
+     * further waiting. In the other cases, this method asks the store to count some of its hidden (internal) keys, and
+     * ignores the count. The request serves only as a way to wait, because the store delays it until this node knows
+     * that version 3 is active.
      */
     public CompletableFuture<?> whenVersionKnown() {
         NodeInternals node = internals;

@@ -50,8 +50,9 @@ final class Execution {
     private static final long SMALL_REPLY_BYTES = 64;
 
     /**
-     * The maximum memory of the changes that wait for the commit. The limit is higher than the size of a commit,
-     * because the memory includes overhead for each key, and because a later command can delete a value again.
+     * The maximum memory that the uncommitted changes of one request may occupy. This limit is higher than the size
+     * limit of a commit, because the changes can be larger in memory than in the final commit. Each key has an overhead
+     * in memory, and a value that one command writes may be deleted by a later command before the commit.
      */
     private static final long MAX_UNCOMMITTED_BYTES = 3L * Limits.MAX_BATCH_BYTES;
 

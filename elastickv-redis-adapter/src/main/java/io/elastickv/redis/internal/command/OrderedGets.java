@@ -17,10 +17,14 @@ import org.jspecify.annotations.Nullable;
  * Answers consecutive {@code GET} commands of a connection as if they had run one after another, but reads their keys
  * in parallel. Thread-safe.
  *
- * <p>A parallel read may see the keys at different moments, so the keys are read twice unless the store reports that
- * the read was atomic. A key that has the same version in both reads also had that version at the moment between the
- * reads. For example, if only C differs for the keys A, B, C and D, then A and B are answered as of that moment, and C
- * is answered from the second read. D is read again, because its answer must not be older than the answer for C.
+ * <p>The answer to a {@code GET} must not be older than the answer to the preceding {@code GET}, but a parallel read
+ * may see each key at a different moment. Unless the store reports that a read was atomic, this class therefore reads
+ * the keys a second time. The keys whose versions are the same in both reads all had those versions at one moment: when
+ * the first read had ended and the second had not begun.
+ *
+ * <p>For example, suppose that a connection asks for the keys A, B, C and D, and that only C changes between the two
+ * reads. A and B are answered with their unchanged values, and C with its value from the second read. The second read
+ * may have seen D earlier than C, so D is read a third time.
  *
  * <p>Each read of the keys answers at least one {@code GET}, so concurrent writers cannot starve a reader. A reader
  * locks nothing.

@@ -13,10 +13,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 /**
  * Writes consecutive {@code SET} commands without options in order. Thread-safe.
  *
- * <p>While few connections pipeline such commands, the commands are written in a transaction that reads nothing and
- * that the connections share. Such a commit saves replication rounds, but needs several times the CPU time of plain
- * puts. While many connections pipeline, each connection therefore sends one plain put after another. The puts of
- * different connections then share their replication rounds.
+ * <p>The way in which pipelined {@code SET} commands are written depends on how many connections are sending them. If
+ * there are only a few connections, their commands go into one shared transaction that reads nothing. The transaction
+ * saves replication rounds, but needs several times the CPU time of individual puts. If there are many connections,
+ * each connection sends individual puts, one after another, because one replication round then carries the puts of many
+ * connections anyway.
  */
 final class OrderedSets implements SharedRounds.Operation<OrderedSets.Run, Boolean> {
 

@@ -218,10 +218,14 @@ final class StringCommands {
     }
 
     /**
-     * Answers {@code MGET} without a transaction where possible. If the store could not read all keys atomically, this
-     * method reads them a second time, and unchanged versions prove that the values existed together. The command runs
-     * in a transaction instead if a version has changed, or if a key is absent and thus has no version to compare.
-     * These checks are skipped if the request is too large for a transaction, or if cluster version 3 is not active.
+     * Answers {@code MGET} with plain reads where possible, instead of with a transaction. The result of the first read
+     * is the reply if the store read all keys atomically. That result is also used, although it may not be atomic, if
+     * the request is too large for a transaction or if cluster version 3 is not active.
+     *
+     * <p>Any other read that was not atomic must be confirmed, so this method reads the keys a second time and compares
+     * their versions. If no version has changed, the values of the first read all existed at one moment and form the
+     * reply. If a version has changed, the command runs in a transaction instead. If a key was absent and thus has no
+     * version to compare, the command runs in a transaction without a second read.
      */
     private static void mGetDirectly(Call call) {
         List<Bytes> keys = new ArrayList<>(call.size() - 1);

@@ -27,8 +27,10 @@ import java.util.function.Function;
  * store. Each node keeps the 500 most recently used of the scripts that it has stored for {@code EVAL}, and deletes the
  * others. The two commands store a script under different keys, so this cleanup never removes a loaded script.
  *
- * <p>A node forgets at a restart which sources it has stored. Before its first new source, the node therefore adopts
- * all sources that {@code EVAL} has stored in the cluster, and treats them as its own.
+ * <p>After a restart, a node no longer knows which scripts it has stored for {@code EVAL}, so those scripts might never
+ * be deleted. Before the node stores its first new script, it therefore <em>adopts</em> the {@code EVAL} scripts of the
+ * whole cluster. Adopted scripts count toward the node's limit, and are deleted in the same way as scripts that the
+ * node has stored itself.
  *
  * <p>A node that has found a script in the store trusts the finding for one second, so most calls need no lookup.
  */
@@ -71,8 +73,9 @@ final class ScriptStore {
     }
 
     /**
-     * Returns whether this node has found the script in the store at some time after this node's last flush. Another
-     * node may have deleted the script since then.
+     * Returns whether this node remembers from an earlier lookup that the store has the script, however old that lookup
+     * is. The result can be outdated, because another node may have deleted the script since then. {@code SCRIPT FLUSH}
+     * on this node makes the node forget all earlier lookups.
      */
     synchronized boolean wasFound(String sha) {
         return isConfirmed(sha) || confirmedNanos.containsKey(sha);
@@ -86,8 +89,12 @@ final class ScriptStore {
     }
 
     /**
-     * Records that {@code EVAL} stores a script, and returns the keys of the scripts to delete in exchange. Up to two
-     * scripts are deleted, so that a surplus of adopted scripts shrinks.
+     * Records that {@code EVAL} stores a script, and returns the keys of the least recently used scripts that the
+     * caller must delete to make room.
+     *
+     * <p>A node can be far above its limit of 500 scripts after a restart, because it then takes over the {@code EVAL}
+     * scripts of the whole cluster. This method returns up to two keys for each new script, so that the number of
+     * scripts gradually falls to the limit.
      */
     private synchronized List<Bytes> admit(String sha) {
         evaluated.put(sha, sha);

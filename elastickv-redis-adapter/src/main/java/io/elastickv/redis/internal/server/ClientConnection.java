@@ -168,9 +168,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
      * Returns whether the connection may keep reading input while a blocking command, such as {@code BLPOP}, is
      * unfinished. The result is false once the buffered input exceeds {@code maxUnreadBytes}.
      *
-     * <p>A connection that has stopped reading cannot notice that its client has disconnected, so a blocked command
-     * could pop an element that nobody receives. If the input exceeds the limit and the command has begun to wait for
-     * data, this method therefore also closes the connection.
+     * <p>If the buffered input exceeds {@code maxUnreadBytes} and the blocking command is already waiting for data,
+     * this method closes the connection. Merely pausing the reading would be unsafe, because a connection that does not
+     * read cannot notice that its client has disconnected. The waiting command could then pop an element that nobody
+     * receives.
      */
     private boolean canBufferMore() {
         if (received == null || received.readableBytes() <= server.maxUnreadBytes()) {

@@ -189,9 +189,14 @@ final class Stream {
 
     /**
      * Returns how many entries had been added to the stream up to and including the ID {@code id}, counting entries
-     * that were removed later. As in Redis, the number is computed only at the two ends of the stream: for the last ID
-     * that was added, and for IDs up to that of the oldest remaining entry. The second case also requires that
-     * {@code XDEL} has left no gap in the stream. If the number cannot be computed, the result is {@link #UNKNOWN}.
+     * that were removed later. As in Redis, the result is {@link #UNKNOWN} except in these cases:
+     *
+     * <ul>
+     *   <li>{@code id} is the last ID that was added.
+     *   <li>{@code id} is at most the ID of the oldest remaining entry, and {@code XDEL} has left no gap in the stream.
+     *   <li>The stream is empty, and either {@code id} precedes the last ID that was added or the stream has never had
+     *       an entry.
+     * </ul>
      */
     long addedUpTo(StreamId id) {
         if (entriesAdded == 0 || id.equals(lastId) || (size() == 0 && id.isBefore(lastId))) {

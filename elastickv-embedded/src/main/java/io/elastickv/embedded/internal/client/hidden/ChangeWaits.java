@@ -262,10 +262,12 @@ final class ChangeWaits {
     }
 
     /**
-     * Replaces a wait set (the keys that this node waits for at one shard's leader) with a new one, and sends all its
-     * keys to the leader again after {@code pauseNanos}. If the old wait set extends beyond {@code lastSlot}, for
-     * example after a split, the later slots belong to another shard. The keys in those slots go into a separate new
-     * wait set.
+     * Replaces a wait set with a new one, and sends all its keys to the leader again after {@code pauseNanos}. A wait
+     * set holds the keys that this node waits for in one shard's range of slots.
+     *
+     * <p>The new wait set ends at {@code lastSlot}. If the old wait set covered further slots, for example because the
+     * shard has been split since, those slots now belong to another shard, and their keys go into a second new wait
+     * set.
      */
     private void replace(WaitSet old, int lastSlot, long pauseNanos, List<Runnable> effects) {
         List<WaitSet> parts = new ArrayList<>(List.of(new WaitSet(old.firstSlot, lastSlot)));

@@ -71,9 +71,9 @@ public final class StoreInternals implements NodeInternals {
      * Deletes all keys that are not hidden, by scanning them and deleting them in batches. This method is used while
      * this node does not know cluster version 3 to be active, so it uses only commands that every version understands.
      *
-     * <p>The store's {@code clear()} would be faster, but also deletes hidden keys, such as those of work queues.
-     * Hidden keys exist only from cluster version 3 on, but a node that has just started may not have learned yet that
-     * this version is active.
+     * <p>This method cannot use the store's faster {@code clear()}, which would also delete hidden keys, such as those
+     * of work queues. Hidden keys exist only from cluster version 3 on, but that version may be active without this
+     * node knowing it. A node that has just started may not have learned the cluster's version yet.
      */
     private CompletableFuture<@Nullable Void> deleteVisibleKeys(ScanCursor cursor) {
         return store.async()

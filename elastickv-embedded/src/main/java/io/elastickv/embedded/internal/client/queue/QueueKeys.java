@@ -35,9 +35,9 @@ final class QueueKeys {
         /** The received messages, by the time at which they are delivered again. */
         RECEIVED('r'),
         /**
-         * The messages that are in their last permitted delivery or have used it up, by the end of their visibility
-         * timeout. A message in this range counts as a dead letter as soon as that time lies in the past, so becoming a
-         * dead letter needs no write.
+         * The messages that have been delivered for the last permitted time, sorted by the time at which their
+         * visibility timeout ends. A message in this range counts as a dead letter as soon as that time has passed, so
+         * becoming a dead letter needs no write.
          */
         LAST_DELIVERY('l');
 

@@ -122,10 +122,10 @@ final class MessageStream {
         }
 
         void read(Change<Bytes, Bytes> change) {
-            // A RESET event means that the watch has lost its position, so subscribers must be told that they may have
-            // missed messages. The watch chooses where to resume only after RESET, so a subscription that begins just
-            // after RESET can miss messages too. To reach such subscriptions as well, the loss is reported at the event
-            // after RESET.
+            // RESET means that the watch has lost its position, so subscribers must be told that they may have missed
+            // messages. They are told at the next event, and not at RESET itself. The watch first delivers RESET, and
+            // only then picks the position at which it resumes. A subscription that begins between these two steps can
+            // miss messages too, and a report at RESET would come too early to reach it.
             if (reset) {
                 setting.refresh(); // Clearing the store resets the watch, and also deletes the stored setting.
                 subscriptions.gap();

@@ -18,10 +18,13 @@ import java.util.function.Supplier;
 /**
  * Keeps a node from publishing faster than the subscribers' nodes can fetch the messages. Thread-safe.
  *
- * <p>A shard keeps messages only in its watch history, which is small. A burst that overflows the history would cause a
- * gap for all subscribers of all topics. A node therefore has a window for each shard, which limits the bytes that the
- * node has published but the other nodes may not have fetched. When half of a window is used, the node asks the
- * connected nodes to confirm the latest message. Further messages wait while the window is full.
+ * <p>A shard keeps published messages only in its watch history, a small buffer of recent changes. If a burst
+ * overflowed this buffer before the nodes had fetched the messages, the subscribers of all topics could miss messages.
+ *
+ * <p>A publishing node has a <em>window</em> for each shard: a limit on the bytes that it has published there and that
+ * other nodes may not have fetched yet. While the window is full, further messages wait. When half of the window is
+ * used, the node asks the connected nodes to reply once they have fetched its latest message. The replies, or a
+ * timeout, free that part of the window.
  */
 final class PublishWindows {
     static final long WINDOW_BYTES = Math.min(1 << 20, MemoryLimits.HERE.inFlightBytes() / 4);

@@ -175,10 +175,11 @@ final class Draft {
      * Returns the batches that commit the writes collected in this draft. The batches apply only under two conditions.
      * The data that was read must be unchanged. Every lock that a call has required (a fence) must still be held.
      *
-     * <p>If a key is put twice in a row, only a watch could see the first value. The first put is therefore left out if
-     * this node's replica suggests that nobody watches the key. That guess can be wrong, so the commit then also
-     * requires that the key has no watch. If the key does have a watch, the commit fails, and the transaction's next
-     * attempt sends both puts.
+     * <p>If a transaction puts the same key twice in a row, the commit can leave out the first put, unless a watch must
+     * report both values. This method leaves the put out if this node's replica shows no watch on the key. The replica
+     * may be outdated, so the method also adds the condition that the key is still unwatched when the commit is
+     * applied. If the key turns out to be watched, the commit fails, and the transaction's next attempt sends both
+     * puts.
      */
     SlotBatches toBatches() {
         SlotBatches batches = new SlotBatches();

@@ -262,12 +262,15 @@ final class Slot implements SlotReader, KeyTree.Pages {
      * Updates the key counters for some of the keys of a range delete, and returns the number of keys that were
      * handled.
      *
-     * <p>{@code removed} holds the deleted keys in order, and this method starts with the key at index {@code rank}.
-     * The store counts keys per group, where a group is one map or one kind of system key. The keys of a group share a
-     * prefix, so this method normally subtracts all deleted keys of the starting key's group at once.
+     * <p>The store has a key counter for each group of keys, where a group is one map or one kind of system key. This
+     * method takes the key at index {@code rank} of {@code removed}, the sorted tree of the deleted keys, and lowers
+     * the counter of that key's group. The keys of a group share a prefix and are adjacent in the tree, so one call
+     * normally handles all deleted keys of the group.
      *
-     * <p>{@code lookalikes} is true if the slot has application keys that happen to start with the prefix of system
-     * keys. The prefix then does not prove that a key is a system key, so system keys are subtracted one by one.
+     * <p>{@code lookalikes} is true if the slot has application keys that happen to start with the same prefix as
+     * system keys. Counting the deleted system keys by their prefix could then include application keys. In that case,
+     * each call checks only one key with that prefix, and lowers the counter of system keys only if the key really is a
+     * system key.
      */
     private long subtractGroupAt(KeyTree removed, long rank, boolean lookalikes) {
         byte[] key = removed.slice(rank, rank + 1).get(0);

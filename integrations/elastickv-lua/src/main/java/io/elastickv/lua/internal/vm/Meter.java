@@ -14,9 +14,10 @@ import java.util.function.LongSupplier;
  * measures the memory that the script can still reach, and compares that amount with the limit. The next threshold is
  * set in proportion to the measured amount.
  *
- * <p>A measurement of reachable memory cannot find the objects that a library function is still building, because no
- * Lua value refers to them yet. The meter therefore adds everything that unfinished instructions have allocated to the
- * measured amount.
+ * <p>While a library function is building its result, no Lua value refers to that result yet, so a measurement of the
+ * reachable memory would miss it. The function runs as part of the interpreter instruction that called it. The meter
+ * therefore counts the bytes that instructions still in progress have allocated, and adds this count to each
+ * measurement.
  */
 public final class Meter implements AutoCloseable {
 
