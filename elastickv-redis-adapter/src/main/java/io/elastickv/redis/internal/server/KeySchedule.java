@@ -53,7 +53,8 @@ final class KeySchedule implements Schedule {
     }
 
     private static void waitFor(@Nullable PendingCall earlier, PendingCall call) {
-        if (earlier != null && earlier != call && !earlier.done) {
+        // A command such as PING bypasses the schedule, so the schedule would never learn that the command has ended.
+        if (earlier != null && earlier != call && earlier.scheduled && !earlier.done) {
             call.dependsOn(earlier);
         }
     }
