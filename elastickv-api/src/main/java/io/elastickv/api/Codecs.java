@@ -29,9 +29,9 @@ public final class Codecs {
         <T> Codec<T> codec(Class<T> type);
 
         /**
-         * Creates the JSON codec on which {@link #jsonKey} is based. For the same key, this codec and the codec from
-         * {@link #codec} may produce different bytes. The reason is that only {@code codec} has to stay compatible with
-         * keys that were stored before {@code jsonKey} existed.
+         * Creates the JSON codec that {@link #jsonKey} uses to encode keys. The returned codec does not have to produce
+         * the same bytes as {@link #codec}. Applications stored keys with {@code codec} before {@code jsonKey} existed,
+         * so {@code codec} must keep its encoding for those keys to be found.
          *
          * @param <T> the type of the keys
          * @param type the class of the keys

@@ -31,10 +31,11 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>An operation that does not change the value is treated as having taken effect as soon as its result fits the
  *       value. For example, an in-flight read that returned 5 takes effect as soon as the register holds 5.
- *   <li>An operation with an unknown outcome, such as a write of 5 that timed out, may take effect at any later time or
- *       never. That write is therefore applied only when another in-flight operation needs it, such as a read that
- *       returned 5. If two possible states differ only in that one has already used up the write, only the other state
- *       is kept, because it can still apply the write later.
+ *   <li>The linearizability search applies an operation with an unknown outcome only when another in-flight operation
+ *       needs it. For example, a write of 5 that timed out may take effect at any later time or never, so the search
+ *       applies the write only to explain a result such as a read of 5. If two candidate states differ only in whether
+ *       that write has been applied, the search keeps only the state in which it has not, because the write can still
+ *       be applied there later.
  * </ul>
  */
 final class Search {

@@ -157,9 +157,10 @@ public interface ShardStore extends AutoCloseable {
      * Returns the first slot, starting at {@code slot}, that may hold a key with the given prefix. If there is no such
      * slot, the result is greater than the store's last slot.
      *
-     * <p>The store knows which slots hold keys of each map, and of each kind of system key (see
-     * {@link ReservedKeys#groupLength}). If {@code prefix} lies within one map, for example, the search skips all slots
-     * without keys of that map.
+     * <p>The store uses an index to skip slots that cannot hold a matching key. All keys of a map start with the same
+     * prefix, and the index records which slots hold keys with that prefix. For example, if {@code prefix} starts with
+     * the prefix of map A, this method skips every slot that holds no key of A. System keys are indexed in the same
+     * way, with one prefix for each kind of key (see {@link ReservedKeys#groupLength}).
      */
     int nextSlot(int slot, byte[] prefix);
 

@@ -170,7 +170,7 @@ public final class SeedDiscovery extends Discovery {
                         all.stream().filter(own.getClass()::isInstance).toList();
                 (sameFamily.isEmpty() ? all : sameFamily).forEach(ip -> found.add(new IpAddress(ip, address.port())));
             } catch (UnknownHostException e) {
-                LOG.debug("node {}: the host of {} is not known yet", node, address, e);
+                LOG.debug("node {}: the host name in {} cannot be resolved yet", node, address, e);
             }
         }
         return found;

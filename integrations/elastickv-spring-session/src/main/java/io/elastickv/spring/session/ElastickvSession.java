@@ -231,10 +231,10 @@ public final class ElastickvSession implements Session {
      * changes. The winning request may have been a login, and the losing request may come from an attacker who knows
      * the old ID. Copying the winner's changes would then log the attacker in (session fixation).
      *
-     * <p>The request that loses a race to change the session ID must not undo a logout by the winning request. The
-     * loser's copy of the session still holds the attributes from before the logout. The loser's new session therefore
-     * omits every attribute that the winner has changed or removed. Attributes that the loser has set itself are always
-     * kept.
+     * <p>If two concurrent requests change a session's ID, the request that saves second gets a separate session, which
+     * must not undo a logout by the first request. For example, request A removes the login attribute and saves, while
+     * request B still holds that attribute in its copy of the session. To keep the user logged out, B's separate
+     * session omits every attribute that A has changed or removed. Attributes that B has set itself are always kept.
      */
     synchronized SessionState fork(SessionState own, SessionState winner) {
         Map<String, Bytes> attributes = new HashMap<>(own.attributes());

@@ -260,9 +260,10 @@ final class ShardReads {
     }
 
     /**
-     * Moves the reads in the slots after {@code slot} to a new instance, because another shard owns those slots now.
-     * The recorded versions stay usable, because a slot's version numbers keep growing when the slot moves to another
-     * shard.
+     * Splits this record of a transaction's past reads, because another shard now owns the slots after {@code slot}.
+     * The reads of those slots move to the returned instance. That instance also inherits the version numbers that tell
+     * up to which point the reads are known to be valid. The numbers remain usable, because a slot's version keeps
+     * growing when the slot moves to another shard.
      */
     ShardReads splitAfter(int slot) {
         ShardReads upper = new ShardReads(slot + 1, lastSlot);

@@ -58,10 +58,10 @@ final class ChunkTransfer {
     private static final int CATCH_UP_PARTS = 8;
 
     /**
-     * The number of steps in which a transfer reports its progress. The reported byte count is rounded down to a
-     * multiple of 1/1,000 of the total size, so the progress text takes only about 1,000 different values. The
-     * placement driver, which supervises the transfer, detects progress by checking whether it has seen a text before.
-     * The rounding is needed because the driver can remember only a limited number of texts.
+     * The number of steps to which the byte count in {@link #progress} is rounded, so that a transfer reports only
+     * about 1,000 different counts. The placement driver, which supervises the transfer, remembers the status messages
+     * that {@code progress} has returned, and treats a new message as a sign that the transfer is advancing. The driver
+     * can remember only a limited number of messages, so exact byte counts would produce too many.
      */
     private static final int PROGRESS_STEPS = 1_000;
 

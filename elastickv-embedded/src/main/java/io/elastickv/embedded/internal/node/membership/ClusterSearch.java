@@ -101,10 +101,10 @@ final class ClusterSearch {
                 ClusterLayout layout = hello.layout();
                 if (layout != null && !left.test(layout)) {
                     finish(layout);
-                    // The responding node is in no cluster. The founder creates a cluster only after all discovered
-                    // nodes have given this answer. Do not count the answer if it comes from a node with this node's
-                    // name. The founder is configured by name, so both nodes could consider themselves the founder and
-                    // create two clusters.
+                    // The other node is in no cluster. Record that answer, unless the other node has the same name as
+                    // this node. The configuration names the node that creates the cluster, and that node waits until
+                    // it has recorded this answer from every discovered node. If two nodes had that name and recorded
+                    // each other's answers, each would create its own cluster.
                 } else if (!hello.name().equals(self.name())) {
                     inNoCluster.add(address);
                 }
