@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -264,12 +265,19 @@ public final class CommandRunner {
     }
 
     private CompletableFuture<Reply> runHere(Request request, List<Bytes> keys, Duration timeout) {
-        return store.withTimeout(timeout).transact(keys, transaction -> {
+        Function<Transaction, Reply> body = transaction -> {
             Execution execution = new Execution(table, request, transaction, keys, clock, server.timeout());
             Reply reply = execution.execute();
             execution.commit();
             return reply;
-        });
+        };
+        AsyncKeyValueStore limited = store.withTimeout(timeout);
+        try {
+            return limited.transact(keys, body);
+        } catch (UnsupportedOperationException notImplemented) {
+            // An application's own store may have been written before the interface had asynchronous transactions.
+            return server.offLoop(() -> limited.blocking().transact(keys, body));
+        }
     }
 
     /** Implements the registered function. */
