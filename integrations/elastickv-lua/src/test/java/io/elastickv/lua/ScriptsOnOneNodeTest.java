@@ -13,11 +13,13 @@ import io.elastickv.redis.internal.script.ScriptEngine;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
+import redis.clients.jedis.Transaction;
 
 /** Tests scripts on adapters that each test starts with its own settings. */
 class ScriptsOnOneNodeTest {
@@ -76,6 +78,31 @@ class ScriptsOnOneNodeTest {
             assertThat(client.scriptExists(old)).isTrue();
             IntStream.range(1, 500).forEach(i -> client.eval("return " + i));
             assertThat(client.scriptExists(old)).isFalse();
+        }
+    }
+
+    @Test
+    void scriptsInTransactionsReplaceTheScriptsThatWereStoredBeforeARestart() {
+        try (RedisAdapter adapter = adapter().start();
+                Jedis client = connect(adapter)) {
+            client.eval("return 'earlier'");
+        }
+        String earlier = ScriptEngine.sha1("return 'earlier'".getBytes(UTF_8));
+        AtomicInteger scripts = new AtomicInteger();
+        try (RedisAdapter adapter = adapter().start();
+                Jedis client = connect(adapter)) {
+            try {
+                await().atMost(TIMEOUT).pollInSameThread().until(() -> {
+                    Transaction multi = client.multi();
+                    for (int i = 0; i < 100; i++) {
+                        multi.eval("return -" + scripts.incrementAndGet());
+                    }
+                    assertThat(multi.exec()).hasSize(100);
+                    return !client.scriptExists(earlier);
+                });
+            } finally {
+                client.scriptFlush();
+            }
         }
     }
 }

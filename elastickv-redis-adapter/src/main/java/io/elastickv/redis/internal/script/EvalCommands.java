@@ -158,7 +158,7 @@ final class EvalCommands {
         String sha = ScriptEngine.sha1(in.raw(1));
         Script script = cache.compile(sha, in.raw(1));
         if (inTransaction(in) && !store.isConfirmed(sha)) {
-            store.remember(in.transaction(), sha, in.bytes(1));
+            store.remember(in.transaction(), NodeInternals.of(server.node()), sha, in.bytes(1));
         }
         return script;
     }

@@ -168,10 +168,11 @@ final class ScriptStore {
 
     /**
      * Works like {@link #remember(AsyncKeyValueStore, NodeInternals, String, Bytes)} for an {@code EVAL} inside
-     * {@code MULTI}.
+     * {@code MULTI}. The adoption of older scripts runs in the background, so that the transaction is not delayed.
      */
-    void remember(Transaction transaction, String sha, Bytes source) {
+    void remember(Transaction transaction, NodeInternals internals, String sha, Bytes source) {
         if (source(transaction, sha).isEmpty()) {
+            CompletableFuture<Boolean> unused = adoptOnce(internals);
             transaction.put(evaluatedKey(sha), source);
             admit(sha).forEach(transaction::delete);
         }
