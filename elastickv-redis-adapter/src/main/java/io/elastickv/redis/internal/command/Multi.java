@@ -172,6 +172,9 @@ public final class Multi {
             }
             checkAgain(call);
             return new Exec(queue, watches, bytes, call, statistics);
+        } catch (CommandException refused) {
+            call.client().database(call.database()); // Undoes a SELECT that the transaction has already run.
+            throw refused;
         } finally {
             discard();
         }
@@ -183,7 +186,7 @@ public final class Multi {
      */
     private void checkAgain(Call exec) {
         User user = exec.client().user();
-        if (user != null && user.unrestricted()) {
+        if (user != null && user.unrestricted() && user.allChannels()) {
             return;
         }
         try {

@@ -68,7 +68,10 @@ final class CommandPipeline {
     private final ArrayDeque<PendingCall> calls = new ArrayDeque<>();
     private final Schedule schedule;
     private final AtomicReference<@Nullable PendingCall> ended = new AtomicReference<>();
-    /** The unfinished command that may wait for data, such as {@code BLPOP}, or null if there is none. */
+    /**
+     * The unfinished command that must end before the next command is accepted, or null if there is none. Such a
+     * command either may wait for data, as {@code BLPOP} does, or is an {@code EXEC} that selects another database.
+     */
     private @Nullable PendingCall waiting;
 
     private int unfinished;
@@ -124,7 +127,7 @@ final class CommandPipeline {
                 || (unfinished > 0 && unfinished * expectedReplyBytes > maxBytes);
     }
 
-    /** Returns whether a command that may wait for data is unfinished. No further command may be submitted then. */
+    /** Returns whether an unfinished command, such as {@code BLPOP}, must end before the next is submitted. */
     boolean waiting() {
         return waiting != null;
     }
@@ -223,6 +226,11 @@ final class CommandPipeline {
             call.keys = exec.keys();
             call.hold(exec.bytes());
             order = exec.order();
+            if (client.database() != call.database()) {
+                // The transaction has run a SELECT, which is undone if the transaction fails. The database of the
+                // following commands is therefore unknown until EXEC has its reply.
+                waiting = call;
+            }
         }
         if (order == CommandSpec.Order.IMMEDIATE) {
             call.run();
@@ -287,6 +295,9 @@ final class CommandPipeline {
         count(call, reply);
         if (waiting == call) {
             waiting = null;
+            if (call.handler instanceof Exec && !(reply instanceof Reply.Array)) {
+                client.database(call.database());
+            }
             if (BlockedClients.ABANDONED.equals(reply)) {
                 // As in Redis, the commands that follow an abandoned command are never executed.
                 closing = true;
