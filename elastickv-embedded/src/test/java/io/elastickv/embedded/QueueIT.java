@@ -303,14 +303,18 @@ class QueueIT extends ServicesFixture {
         byte[] content = new byte[(2 << 20) + 1];
         new Random(1).nextBytes(content);
         Bytes large = Bytes.copyOf(content);
-        IntStream.range(0, 3).forEach(i -> queue.enqueue(large));
         ElastickvNode leader = cluster.node(cluster.awaitLeaderOf(queue.storeKey()));
+        long logBytesAtStart = leader.metrics().logBytes();
+        IntStream.range(0, 3).forEach(i -> queue.enqueue(large));
+        if (TestEngine.isBuiltIn()) {
+            // Two followers can commit the messages before the leader has written them to its own log.
+            await().atMost(PATIENCE).until(() -> leader.metrics().logBytes() - logBytesAtStart >= 3L * large.length());
+        }
         long logBytes = leader.metrics().logBytes();
 
         assertThat(values(queue.receive(10, PATIENCE))).containsExactly(large, large);
         assertThat(next(queue).reject(Duration.ZERO)).isTrue();
         assertThat(next(queue).value()).isEqualTo(large);
-        // The leader's own log may still be writing the last message.
         assertThat(leader.metrics().logBytes() - logBytes).isLessThan(2L * large.length());
         assertThatThrownBy(() -> queue.enqueue(Bytes.copyOf(new byte[DistributedQueue.MAX_MESSAGE_BYTES + 1])))
                 .isInstanceOf(InvalidRequestException.class);

@@ -19,11 +19,15 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests the Java API of topics on one node with several shards. */
 @Timeout(300)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TopicsIT {
     private static LocalCluster cluster;
     private static ElastickvNode node;
@@ -93,7 +97,9 @@ class TopicsIT {
         expect("heard");
     }
 
+    /** This test runs last, because clearing the store can also cause a gap for the subscribers of the next test. */
     @Test
+    @Order(Integer.MAX_VALUE)
     void aResetOfTheWatchIsReportedAsAGap() throws InterruptedException {
         Topic<String> topic = node.topic("gaps", Codecs.utf8());
         record(topic);

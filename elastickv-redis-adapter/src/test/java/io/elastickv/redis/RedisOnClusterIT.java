@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.LocalCluster;
 import java.io.IOException;
 import java.time.Duration;
@@ -23,6 +24,8 @@ class RedisOnClusterIT extends RedisCommandsContract {
     @BeforeAll
     static void startCluster() {
         cluster = LocalCluster.builder().nodes(3).shards(4).startAndAwaitReady();
+        cluster.running()
+                .forEach(node -> await().atMost(SharedNode.TIMEOUT).until(NodeInternals.of(node)::supportsCollections));
     }
 
     @AfterAll

@@ -54,8 +54,10 @@ class RedisOnFirstVersionIT extends RedisCommandsContract {
 
     @Test
     void otherDatabasesNeedTheUpgrade() throws IOException {
-        try (RedisAdapter adapter =
-                        RedisAdapter.builder(node()).bind("127.0.0.1", 0).start();
+        try (RedisAdapter adapter = RedisAdapter.builder(node())
+                        .bind("127.0.0.1", 0)
+                        .timeout(SharedNode.TIMEOUT)
+                        .start();
                 RawClient client = new RawClient(adapter.address())) {
             client.inline("SET kept 1");
             assertThat(client.inline("SELECT 1")).contains("needs cluster version 3");
@@ -66,8 +68,10 @@ class RedisOnFirstVersionIT extends RedisCommandsContract {
 
     @Test
     void aTransactionReadsAKeyThatOnlyMattersIfAnotherKeyExists() throws IOException {
-        try (RedisAdapter adapter =
-                        RedisAdapter.builder(node()).bind("127.0.0.1", 0).start();
+        try (RedisAdapter adapter = RedisAdapter.builder(node())
+                        .bind("127.0.0.1", 0)
+                        .timeout(SharedNode.TIMEOUT)
+                        .start();
                 RawClient client = new RawClient(adapter.address())) {
             client.inline("MSET {first}a 1 {first}b 2");
             client.inline("MULTI");

@@ -35,7 +35,7 @@ class RedisOrderIT {
         cluster = LocalCluster.builder().nodes(3).shards(4).startAndAwaitReady();
         forWriters = start(0);
         forReaders = start(2);
-        await().atMost(TIMEOUT).until(NodeInternals.of(cluster.node(0))::supportsCollections);
+        cluster.running().forEach(node -> await().atMost(TIMEOUT).until(NodeInternals.of(node)::supportsCollections));
     }
 
     private static RedisAdapter start(int node) {

@@ -107,6 +107,7 @@ class RedisPipelineTest {
         try (FakeCluster cluster = FakeCluster.single();
                 RedisAdapter adapter = RedisAdapter.builder(cluster.node(0))
                         .bind("127.0.0.1", 0)
+                        .timeout(SharedNode.TIMEOUT)
                         .orderAcrossKeys(ordered)
                         .start();
                 RawClient client = new RawClient(adapter.address())) {

@@ -7,6 +7,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Topic;
+import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.LocalCluster;
 import java.io.IOException;
 import java.time.Duration;
@@ -35,6 +36,7 @@ class RedisPubSubOnClusterIT {
     static void start() {
         cluster = LocalCluster.builder().nodes(3).shards(2).drivesPlacement().startAndAwaitReady();
         for (int i = 0; i < 3; i++) {
+            await().atMost(TIMEOUT).until(NodeInternals.of(cluster.node(i))::supportsCollections);
             ADAPTERS.add(RedisAdapter.builder(cluster.node(i))
                     .bind("127.0.0.1", 0)
                     .timeout(TIMEOUT)

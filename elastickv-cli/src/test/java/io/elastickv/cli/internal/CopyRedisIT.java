@@ -9,13 +9,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.elastickv.api.Limits;
+import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.embedded.FreePorts;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.redis.RedisAdapter;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -59,6 +59,7 @@ class CopyRedisIT {
     static void start() throws Exception {
         assumeTrue(Files.isExecutable(SERVER), "redis-server is not installed");
         cluster = LocalCluster.builder().nodes(1).shards(2).startAndAwaitReady();
+        await().atMost(PATIENCE).until(NodeInternals.of(cluster.node(0))::supportsCollections);
         adapter = RedisAdapter.builder(cluster.node(0))
                 .bind("127.0.0.1", 0)
                 .password("target")
@@ -68,11 +69,8 @@ class CopyRedisIT {
                 + " -subj /CN=test -addext subjectAltName=IP:127.0.0.1 -keyout tls.key -out tls.crt");
         assertThat(openssl.waitFor()).isZero();
         Files.copy(directory.resolve("tls.crt"), directory.resolve("ca.crt"));
-        try (ServerSocket first = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                ServerSocket second = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = first.getLocalPort();
-            tlsPort = second.getLocalPort();
-        }
+        port = FreePorts.choose();
+        tlsPort = FreePorts.choose();
         server = launch(SERVER + " --bind 127.0.0.1 --port " + port + " --tls-port " + tlsPort
                 + " --requirepass source --databases 20 --tls-cert-file tls.crt --tls-key-file tls.key"
                 + " --tls-ca-cert-file ca.crt --tls-auth-clients optional");

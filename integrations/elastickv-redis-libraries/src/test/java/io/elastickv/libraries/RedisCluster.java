@@ -1,5 +1,8 @@
 package io.elastickv.libraries;
 
+import static org.awaitility.Awaitility.await;
+
+import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.junit.TestCluster;
 import io.elastickv.redis.RedisAdapter;
 import java.time.Duration;
@@ -22,7 +25,10 @@ final class RedisCluster implements AutoCloseable {
     static final String HOST = "127.0.0.1";
     static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    private final TestCluster cluster = TestCluster.builder().nodes(NODES).start();
+    private final TestCluster cluster = TestCluster.builder()
+            .nodes(NODES)
+            .customize(node -> node.requestTimeout(PATIENCE))
+            .start();
     private final List<RedisAdapter> adapters = new ArrayList<>();
     private final List<LettuceConnectionFactory> factories = new ArrayList<>();
 
@@ -48,6 +54,7 @@ final class RedisCluster implements AutoCloseable {
 
     private RedisCluster() {
         for (int node = 0; node < NODES; node++) {
+            await().atMost(PATIENCE).until(NodeInternals.of(cluster.node(node))::supportsCollections);
             adapters.add(RedisAdapter.builder(cluster.node(node))
                     .bind(HOST, 0)
                     .timeout(PATIENCE)

@@ -10,10 +10,13 @@ import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.data.redis.core.ValueOperations;
+import org.springframework.data.redis.listener.RedisMessageListenerContainer;
 import org.springframework.integration.redis.util.RedisLockRegistry;
 import org.springframework.integration.redis.util.RedisLockRegistry.RedisLockType;
+import org.springframework.test.util.ReflectionTestUtils;
 
 /** Tests Spring Integration's {@link RedisLockRegistry}, with one registry on each node. */
 @ExtendWith(RedisCluster.Shared.class)
@@ -28,6 +31,9 @@ final class RedisLockRegistryIT {
         for (int node = 0; node < NODES; node++) {
             RedisLockRegistry registry = new RedisLockRegistry(cluster.connections(node), "locks:" + type);
             registry.setRedisLockType(type);
+            if (type == RedisLockType.PUB_SUB_LOCK) {
+                allowSlowSubscription(registry, cluster.connections(node));
+            }
             registries.add(registry);
             values.add(new StringRedisTemplate(cluster.connections(node)).opsForValue());
         }
@@ -54,5 +60,17 @@ final class RedisLockRegistryIT {
         } finally {
             registries.forEach(RedisLockRegistry::destroy);
         }
+    }
+
+    /**
+     * Raises Spring's limit of two seconds for subscribing to Redis, which an overloaded machine can exceed. The
+     * registry has no setting for this limit, so this method creates the registry's private listener container early.
+     */
+    private static void allowSlowSubscription(RedisLockRegistry registry, RedisConnectionFactory connections) {
+        ReflectionTestUtils.invokeMethod(registry, "setupUnlockMessageListener", connections);
+        var container =
+                (RedisMessageListenerContainer) ReflectionTestUtils.getField(registry, "redisMessageListenerContainer");
+        container.setMaxSubscriptionRegistrationWaitingTime(RedisCluster.PATIENCE.toMillis());
+        container.afterPropertiesSet();
     }
 }

@@ -16,9 +16,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.data.redis.listener.RedisMessageListenerContainer;
 import org.springframework.session.Session;
 import org.springframework.session.SessionRepository;
 import org.springframework.session.data.redis.RedisIndexedSessionRepository;
@@ -45,6 +47,17 @@ final class SpringSessionIT {
     @EnableRedisIndexedHttpSession
     static class Indexed {}
 
+    /** Raises Spring's limit of two seconds for subscribing to Redis, which an overloaded machine can exceed. */
+    private static final class PatientSubscriptions implements BeanPostProcessor {
+        @Override
+        public Object postProcessBeforeInitialization(Object bean, String name) {
+            if (bean instanceof RedisMessageListenerContainer container) {
+                container.setMaxSubscriptionRegistrationWaitingTime(PATIENCE.toMillis());
+            }
+            return bean;
+        }
+    }
+
     SpringSessionIT(RedisCluster cluster) {
         this.cluster = cluster;
     }
@@ -57,6 +70,7 @@ final class SpringSessionIT {
             application.registerBean(
                     RedisConnectionFactory.class,
                     () -> new LettuceConnectionFactory(RedisCluster.HOST, cluster.port(node)));
+            application.getBeanFactory().addBeanPostProcessor(new PatientSubscriptions());
             application.register(configuration);
             application.addApplicationListener(event -> {
                 if (event instanceof AbstractSessionEvent about) {
