@@ -42,6 +42,19 @@ class ScriptsOnOneNodeTest {
         return new Jedis("127.0.0.1", adapter.address().getPort(), (int) TIMEOUT.toMillis());
     }
 
+    @Test
+    void aNodeThatHasJustStartedRunsScripts() {
+        LocalCluster starting = LocalCluster.builder().nodes(1).shards(1).start();
+        Runtime.getRuntime().addShutdownHook(new Thread(starting::close));
+        try (RedisAdapter adapter = RedisAdapter.builder(starting.node(0))
+                        .bind("127.0.0.1", 0)
+                        .timeout(TIMEOUT)
+                        .start();
+                Jedis client = connect(adapter)) {
+            assertThat(client.eval("return 6 * 7")).isEqualTo(42L);
+        }
+    }
+
     /** Unless it is stopped, the first command runs for minutes, so that the client times out. */
     @Test
     void theTimeLimitStopsACommandThatTheScriptHasCalled() {

@@ -95,10 +95,8 @@ final class ScanCommands {
         if (call.size() > 2 || (call.size() == 2 && !call.is(1, "async") && !call.is(1, "sync"))) {
             throw CommandException.syntax();
         }
-        // FLUSHDB must know whether other databases exist, because it must spare them.
-        CompletableFuture<?> known =
-                all ? CompletableFuture.completedFuture(null) : call.runner().whenVersionKnown();
-        call.reply(known.thenCompose(ready -> clear(call, all)), done -> Replies.OK);
+        // From cluster version 3 on, a flush must spare work queues and scripts, so the version must be known first.
+        call.reply(call.runner().whenVersionKnown().thenCompose(ready -> clear(call, all)), done -> Replies.OK);
     }
 
     /** Clears databases one by one. The store's {@code clear()} would also remove the scripts and the settings. */
@@ -183,7 +181,12 @@ final class ScanCommands {
         }
         int maxPages = (int) Math.min(MIN_PAGES + count / PAGE, Integer.MAX_VALUE);
         String wanted = type;
+        // Keys can have other types than string only from cluster version 3 on.
+        CompletableFuture<?> versionKnown = type == null
+                ? CompletableFuture.completedFuture(null)
+                : call.runner().whenVersionKnown();
         call.reply(pages(call, cursor.get(), pattern, keys, count, maxPages)
+                .thenCombine(versionKnown, (next, known) -> next)
                 .thenCompose(next -> ofType(call, keys, wanted)
                         .thenApply(found -> Reply.array(Reply.bulk(Long.toString(next.value())), Reply.array(found)))));
     }

@@ -8,6 +8,8 @@ import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.CommandException;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Futures;
+import io.elastickv.redis.internal.command.Handler;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.Server;
 import io.elastickv.redis.internal.resp.Reply;
@@ -44,11 +46,11 @@ final class EvalCommands {
     void define(CommandTable table, CommandSpec script) {
         for (boolean readOnly : new boolean[] {false, true}) {
             add(table, "eval", readOnly, "Runs a Lua script.", "script")
-                    .does(this::receiveSource)
+                    .does(whenSupported(this::receiveSource))
                     .combinesIf(call -> store.wasFound(ScriptEngine.sha1(call.raw(1))))
                     .runs(in -> run(in, this::bySource, readOnly));
             add(table, "evalsha", readOnly, "Runs a stored Lua script.", "sha1")
-                    .does(this::receiveDigest)
+                    .does(whenSupported(this::receiveDigest))
                     .combinesIf(this::namesKnownScript)
                     .runs(in -> run(in, this::byDigest, readOnly));
         }
@@ -103,6 +105,25 @@ final class EvalCommands {
             throw new CommandException("ERR Number of keys can't be negative");
         }
         return (int) count;
+    }
+
+    /**
+     * Delays a handler until the node knows the cluster's version. Otherwise, a node that has just started would refuse
+     * scripts as if the cluster were too old to run them.
+     */
+    private static Handler whenSupported(Handler handler) {
+        return call -> {
+            if (call.runner().supportsCollections()) {
+                handler.handle(call);
+                return;
+            }
+            CompletableFuture<?> handled = call.runner().whenVersionKnown().thenRun(() -> handler.handle(call));
+            Futures.whenDone(handled, (done, failure) -> {
+                if (failure != null) {
+                    call.fail(failure);
+                }
+            });
+        };
     }
 
     private void receiveSource(Call call) {
