@@ -29,6 +29,12 @@ class RedisUsersDifferentialIT {
     private static final Set<String> NEWER_THAN_REDIS =
             Set.of("client|setinfo", "client|no-touch", "cluster|myshardid");
 
+    /**
+     * These commands are compared with a valid number of keys. If that number is invalid, the command fails on both
+     * servers, but only the adapter first checks the permission for the destination key.
+     */
+    private static final Set<String> STORES_WITH_KEY_COUNT = Set.of("zunionstore", "zinterstore", "zdiffstore");
+
     private static final String CONVERSATION = """
             GET a; AUTH app bad; AUTH nobody pw; AUTH closed pw; HELLO 3 AUTH app bad; AUTH app pw; ACL WHOAMI
             SET a 1; GET a; GET x; MGET a x; SET r 1; GET r; SET w 1; SET w 1 GET; GET w; STRLEN w; FLUSHALL
@@ -91,7 +97,12 @@ class RedisUsersDifferentialIT {
                 List<String> lines = new ArrayList<>();
                 users.keySet().forEach(user -> lines.add("ACL DRYRUN " + user + words + " a".repeat(more)));
                 for (String key : List.of(" r", " w", " x")) {
-                    lines.add("ACL DRYRUN app" + words + key.repeat(more));
+                    if (STORES_WITH_KEY_COUNT.contains(command)) {
+                        lines.add("ACL DRYRUN app" + words + key + " 1 a");
+                        lines.add("ACL DRYRUN app" + words + " a 1" + key);
+                    } else {
+                        lines.add("ACL DRYRUN app" + words + key.repeat(more));
+                    }
                     lines.add("ACL DRYRUN app" + words + " a" + key);
                     lines.add("ACL DRYRUN app" + words + " a a" + key + key);
                 }

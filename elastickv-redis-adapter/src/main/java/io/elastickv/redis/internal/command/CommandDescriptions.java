@@ -22,6 +22,9 @@ final class CommandDescriptions {
         if (spec.flags().contains("blocking")) {
             named.add("blocking");
         }
+        if (spec.flags().contains("pubsub")) {
+            named.add("pubsub");
+        }
         named.add(spec.flags().contains("fast") ? "fast" : "slow");
         Set<String> ordered = new LinkedHashSet<>();
         for (String category : Vocabulary.CATEGORIES) {
