@@ -6,6 +6,7 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeyInfo;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Transaction;
+import io.elastickv.api.UnsafeBytes;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -163,6 +164,16 @@ public final class Keyspace {
 
     /** Returns the type of a key's value, or null if the key does not exist. */
     public @Nullable ValueType type(Bytes key) {
+        ValueType type = storedType(key);
+        return type == ValueType.PAGED_STRING ? ValueType.STRING : type;
+    }
+
+    /** Returns whether a key holds a {@linkplain StringValue string that is divided into pages}. */
+    public boolean isPagedString(Bytes key) {
+        return storedType(key) == ValueType.PAGED_STRING;
+    }
+
+    private @Nullable ValueType storedType(Bytes key) {
         State state = load(key);
         if (state.collection != null) {
             return state.collection.exists() ? state.collection.type() : null;
@@ -185,7 +196,7 @@ public final class Keyspace {
         return existed;
     }
 
-    private void replace(Bytes key, @Nullable Bytes value, @Nullable StoredCollection collection, Expiry expiry) {
+    void replace(Bytes key, @Nullable Bytes value, @Nullable StoredCollection collection, Expiry expiry) {
         State state = state(key);
         if (!(expiry instanceof Expiry.Keep)) {
             state.expiry = expiry;
@@ -236,7 +247,7 @@ public final class Keyspace {
      * @return whether {@code from} existed; if not, nothing is changed
      */
     public boolean rename(Bytes from, Bytes to) {
-        ValueType type = type(from);
+        ValueType type = storedType(from);
         if (type == null || from.equals(to)) {
             return type != null;
         }
@@ -256,7 +267,7 @@ public final class Keyspace {
      * @return whether {@code from} exists; if not, nothing is changed
      */
     public boolean copy(Bytes from, Bytes to) {
-        ValueType type = type(from);
+        ValueType type = storedType(from);
         if (type == null || from.equals(to)) {
             return type != null;
         }
@@ -275,6 +286,10 @@ public final class Keyspace {
      * @throws WrongTypeException if the key holds a collection
      */
     public @Nullable Bytes getString(Bytes key) {
+        if (isPagedString(key)) {
+            StringValue paged = new StringValue(this, key);
+            return UnsafeBytes.wrap(paged.read(0, paged.length()));
+        }
         Bytes value = holds(key, ValueType.STRING) ? state(key).value : null;
         return value == null ? null : Head.decodeString(key, value);
     }
@@ -285,7 +300,7 @@ public final class Keyspace {
     }
 
     private boolean holds(Bytes key, ValueType expected) {
-        ValueType actual = type(key);
+        ValueType actual = storedType(key);
         if (actual != null && actual != expected) {
             throw new WrongTypeException(expected, actual);
         }

@@ -7,5 +7,8 @@ public enum ValueType {
     SET,
     SORTED_SET,
     LIST,
-    STREAM
+    STREAM,
+
+    /** The stored type of a {@linkplain StringValue paged string}. {@link Keyspace#type} reports {@link #STRING}. */
+    PAGED_STRING
 }

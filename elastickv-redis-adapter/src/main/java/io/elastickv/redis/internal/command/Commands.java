@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.command;
 
+import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.redis.internal.data.BitCommands;
 import io.elastickv.redis.internal.data.HashCommands;
 import io.elastickv.redis.internal.data.ListCommands;
@@ -23,7 +24,8 @@ public final class Commands {
         new RangeCommands().define(table);
         new NumberCommands().define(table);
         LcsCommand.define(table);
-        BitCommands.define(table);
+        NodeInternals internals = NodeInternals.find(server.node()).orElse(null);
+        BitCommands.define(table, () -> internals != null && internals.supportsCollections());
         HashCommands.define(table);
         ListCommands.define(table);
         SetCommands.define(table);

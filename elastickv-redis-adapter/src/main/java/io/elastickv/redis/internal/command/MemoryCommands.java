@@ -64,7 +64,7 @@ final class MemoryCommands {
         }
         int limit = samples == 0 ? MAX_SAMPLES : (int) Math.min(samples, MAX_SAMPLES);
         long valueBytes = type == ValueType.STRING
-                ? Strings.getOrEmpty(in, key).length
+                ? Strings.length(in, key)
                 : in.keyspace().findOrCreate(key, type).estimateBytes(limit);
         return Reply.integer(key.length() + valueBytes);
     }

@@ -82,7 +82,8 @@ final class ObjectCommands {
 
     private static String encoding(Invocation in, Bytes key, ValueType type) {
         return switch (type) {
-            case STRING -> encoding(Strings.getOrEmpty(in, key));
+            case STRING, PAGED_STRING ->
+                in.keyspace().isPagedString(key) ? "raw" : encoding(Strings.getOrEmpty(in, key));
             case LIST -> "quicklist";
             case STREAM -> "stream";
             case HASH -> in.keyspace().findOrCreate(key, type).table().isOrdered() ? "listpack" : "hashtable";

@@ -74,6 +74,10 @@ final class OrderedGets implements SharedRounds.Operation<OrderedGets.Run, Multi
         boolean firstRead = run.answered == 0;
         for (int i = run.answered; i < run.values.length; i++) {
             VersionedValue value = result.values().get(run.keys.get(i));
+            if (inOrder && Strings.isPaged(run.keys.get(i), value)) {
+                run.calls.subList(i, run.values.length).forEach(Call::runSeparately);
+                return;
+            }
             if (inOrder) {
                 answer(run.calls.get(i), run.keys.get(i), value);
                 run.answered++;

@@ -1,9 +1,8 @@
 package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.api.Expiry;
+import io.elastickv.api.internal.collection.StringValue;
 import io.elastickv.redis.internal.resp.Reply;
-import java.util.Arrays;
 
 /** Implements the commands that read or write part of a value, such as {@code GETRANGE} and {@code APPEND}. */
 final class RangeCommands {
@@ -37,8 +36,7 @@ final class RangeCommands {
 
     private static Reply append(Invocation in) {
         Bytes key = in.key(1);
-        byte[] old = Strings.getOrEmpty(in, key);
-        return overwrite(in, key, old, old.length, in.raw(2), "append");
+        return overwrite(in, key, Strings.length(in, key), in.raw(2), "append");
     }
 
     private static Reply setRange(Invocation in) {
@@ -50,35 +48,45 @@ final class RangeCommands {
         if (in.raw(3).length == 0) {
             return Reply.integer(Strings.length(in, key));
         }
-        return overwrite(in, key, Strings.getOrEmpty(in, key), offset, in.raw(3), "setrange");
+        return overwrite(in, key, offset, in.raw(3), "setrange");
     }
 
-    /** Writes {@code part} into the value {@code old} at an offset, keeps the expiry, and returns the new length. */
-    private static Reply overwrite(Invocation in, Bytes key, byte[] old, long offset, byte[] part, String event) {
+    /** Writes {@code part} into a string at an offset, keeps the expiry, and returns the new length. */
+    private static Reply overwrite(Invocation in, Bytes key, long offset, byte[] part, String event) {
+        StringValue string = open(in, key);
         Strings.checkLength(offset);
         Strings.checkLength(offset + part.length);
-        byte[] value = Arrays.copyOf(old, Math.max(old.length, (int) offset + part.length));
-        System.arraycopy(part, 0, value, (int) offset, part.length);
-        Strings.put(in, key, value, Expiry.keep(), event);
-        return Reply.integer(value.length);
+        string.write((int) offset, part);
+        string.save();
+        in.execution().written(key, in.keyspace().isPagedString(key) ? part.length : string.length());
+        in.event('$', event, key);
+        return Reply.integer(string.length());
+    }
+
+    private static StringValue open(Invocation in, Bytes key) {
+        StringValue string = new StringValue(in.keyspace(), key);
+        if (!in.keyspace().isPagedString(key)) {
+            in.execution().read(key, string.length());
+        }
+        return string;
     }
 
     private static Reply getRange(Invocation in) {
         long start = in.integer(2);
         long end = in.integer(3);
-        return Reply.bulk(slice(Strings.getOrEmpty(in, in.key(1)), start, end));
+        return Reply.bulk(slice(open(in, in.key(1)), start, end));
     }
 
     /** Returns the bytes from {@code start} to {@code end}, inclusive. Negative positions count from the end. */
-    static byte[] slice(byte[] value, long start, long end) {
+    private static byte[] slice(StringValue value, long start, long end) {
         if (start < 0 && end < 0 && start > end) {
             return NOTHING;
         }
-        long from = Math.max(0, start < 0 ? value.length + start : start);
-        long to = Math.min(value.length - 1L, Math.max(0, end < 0 ? value.length + end : end));
-        if (value.length == 0 || from > to) {
+        long from = Math.max(0, start < 0 ? value.length() + start : start);
+        long to = Math.min(value.length() - 1L, Math.max(0, end < 0 ? value.length() + end : end));
+        if (value.length() == 0 || from > to) {
             return NOTHING;
         }
-        return from == 0 && to == value.length - 1L ? value : Arrays.copyOfRange(value, (int) from, (int) to + 1);
+        return value.read((int) from, (int) (to - from + 1));
     }
 }

@@ -121,7 +121,19 @@ final class StringCommands {
 
     private static void getDirectly(Call call) {
         Bytes key = call.key(1);
-        call.reply(call.store().get(key), found -> Reply.bulkOrNull(Strings.of(key, found)));
+        Futures.whenDone(call.store().get(key), (found, failure) -> {
+            try {
+                if (failure != null) {
+                    call.fail(failure);
+                } else if (Strings.isPaged(key, found.orElse(null))) {
+                    call.runAtLeader();
+                } else {
+                    call.reply(Reply.bulkOrNull(Strings.of(key, found)));
+                }
+            } catch (Throwable thrown) {
+                call.fail(thrown);
+            }
+        });
     }
 
     /** Runs one of several merged calls, and sends its reply to all of them. */
@@ -234,6 +246,10 @@ final class StringCommands {
         }
         Set<Bytes> distinct = new LinkedHashSet<>(keys);
         call.reply(call.store().getAll(distinct).thenCompose(first -> {
+            if (distinct.stream()
+                    .anyMatch(key -> Strings.isPaged(key, first.values().get(key)))) {
+                return call.attempt(call.arguments(), null);
+            }
             Reply reply = strings(keys, first.values());
             if (first.atomic()
                     || keys.size() > Transaction.MAX_KEYS

@@ -7,6 +7,8 @@ import io.elastickv.api.Limits;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.internal.collection.Head;
+import io.elastickv.api.internal.collection.StringValue;
+import io.elastickv.api.internal.collection.ValueType;
 import io.elastickv.api.internal.collection.WrongTypeException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -46,8 +48,14 @@ final class Strings {
                 return stored;
             }
         }
-        Bytes value = in.keyspace().getString(key);
-        return value == null ? 0 : value.length();
+        return new StringValue(in.keyspace(), key).length();
+    }
+
+    /** Returns whether a plain read has found the head of a paged string, which only a transaction can read. */
+    static boolean isPaged(Bytes key, @Nullable VersionedValue found) {
+        return found != null
+                && Head.isHead(key, found.value())
+                && Head.typeOf(key, found.value()) == ValueType.PAGED_STRING;
     }
 
     /** Writes a string, and reports the event {@code event} for it. */

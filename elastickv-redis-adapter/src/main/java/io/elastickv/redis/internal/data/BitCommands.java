@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.Limits;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.collection.StringValue;
 import io.elastickv.redis.internal.command.Ascii;
 import io.elastickv.redis.internal.command.CommandException;
 import io.elastickv.redis.internal.command.CommandSpec;
@@ -13,8 +14,8 @@ import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntBinaryOperator;
-import org.jspecify.annotations.Nullable;
 
 /** Implements the commands that treat a string as an array of bits. */
 public final class BitCommands {
@@ -25,6 +26,9 @@ public final class BitCommands {
     /** Limits the work of {@code BITOP}, which is the length of the result times the number of source keys. */
     private static final long MAX_COMBINED_BYTES = 1L << 30;
 
+    /** {@code BITPOS} reads this many bytes at a time, so that an early match needs only a part of the string. */
+    private static final int SEARCH_BYTES = 64 << 10;
+
     private static final String BAD_OFFSET = "ERR bit offset is not an integer or out of range";
     private static final String BAD_BIT = "ERR bit is not an integer or out of range";
     private static final byte[] NOTHING = new byte[0];
@@ -33,8 +37,8 @@ public final class BitCommands {
     private record Range(long from, long to) {
 
         /** Converts inclusive indexes, which count from the end if negative. A unit has {@code unitBits} bits. */
-        static Range of(byte[] value, long start, long end, int unitBits) {
-            long units = 8L * value.length / unitBits;
+        static Range of(StringValue value, long start, long end, int unitBits) {
+            long units = 8L * value.length() / unitBits;
             long first = Math.max(0, start < 0 ? units + start : start);
             long last = Math.min(units - 1, Math.max(0, end < 0 ? units + end : end));
             return first > last ? new Range(0, 0) : new Range(first * unitBits, (last + 1) * unitBits);
@@ -43,19 +47,23 @@ public final class BitCommands {
 
     private BitCommands() {}
 
-    /** Adds the commands to the table. */
-    public static void define(CommandTable table) {
+    /**
+     * Adds the commands to the table.
+     *
+     * @param pagesAllowed tells whether the cluster can store a long string in pages, which needs cluster version 3
+     */
+    public static void define(CommandTable table, BooleanSupplier pagesAllowed) {
         Family bitmap = new Family(table, "bitmap");
         String field = "GET encoding offset";
         List<CommandSpec> commands = List.of(
                 bitmap.add("setbit", 4, "2.2.0", "write denyoom", "RW access update")
                         .doc("Sets a bit of a string and returns the old bit.", "key offset value")
-                        .runs(BitCommands::set),
+                        .runs(in -> set(in, pagesAllowed)),
                 bitmap.add("getbit", 3, "2.2.0", "readonly fast", "RO access")
                         .doc("Returns a bit of a string.", "key offset")
                         .runs(in -> {
                             long offset = offset(in.raw(2), 1);
-                            return Reply.integer(Bits.get(valueOrEmpty(in, 1), offset));
+                            return Reply.integer(readBits(open(in), offset, 1));
                         }),
                 bitmap.add("bitcount", -2, "2.6.0", "readonly", "RO access")
                         .doc("Counts the bits of a string that are 1.", "key [start end [BYTE|BIT]]")
@@ -76,11 +84,12 @@ public final class BitCommands {
                                 "Reads, sets and increments integers that are packed into a string.",
                                 "key [" + field + "] [OVERFLOW (WRAP|SAT|FAIL)] [SET encoding offset value]"
                                         + " [INCRBY encoding offset increment]")
-                        .runs(in -> BitFields.run(in, false)),
+                        .runs(in -> BitFields.run(in, false, pagesAllowed)),
                 bitmap.add("bitfield_ro", -2, "6.0.0", "readonly fast", "RO access")
                         .doc("Reads integers that are packed into a string.", "key [" + field + "]")
-                        .runs(in -> BitFields.run(in, true)));
-        commands.forEach(command -> command.complexity("O(N) where N is the length of the value."));
+                        .runs(in -> BitFields.run(in, true, pagesAllowed)));
+        commands.forEach(
+                command -> command.complexity("O(log N) for each bit or field, and O(N) for a range of N bytes."));
     }
 
     /** Parses an offset that counts units of {@code unitBits} bits, and returns the offset in bits. */
@@ -92,44 +101,64 @@ public final class BitCommands {
         return units[0] * unitBits;
     }
 
-    private static byte @Nullable [] value(Invocation in, int keyIndex) {
-        Bytes value = in.keyspace().getString(in.key(keyIndex));
-        return value == null ? null : UnsafeBytes.array(value);
-    }
-
     /** Returns the string of a key, which the caller must not modify. */
-    static byte[] valueOrEmpty(Invocation in, int keyIndex) {
-        byte[] value = value(in, keyIndex);
-        return value == null ? NOTHING : value;
+    private static byte[] valueOrEmpty(Invocation in, int keyIndex) {
+        Bytes value = in.keyspace().getString(in.key(keyIndex));
+        return value == null ? NOTHING : UnsafeBytes.array(value);
     }
 
-    /** Returns a copy of a value that is extended with zeros, if necessary, to have at least {@code bits} bits. */
-    static byte[] copyWithRoom(byte[] value, long bits) {
+    /** Opens the string of the command's first key. */
+    static StringValue open(Invocation in) {
+        return new StringValue(in.keyspace(), in.key(1));
+    }
+
+    /** Returns the bytes that contain the bits from position {@code from}, inclusive, to {@code to}, exclusive. */
+    private static byte[] bytesOf(StringValue value, long from, long to) {
+        return value.read((int) (from / 8), (int) ((to + 7) / 8 - from / 8));
+    }
+
+    /** Returns {@code width} bits as an unsigned number. */
+    static long readBits(StringValue value, long offset, int width) {
+        return Bits.read(bytesOf(value, offset, offset + width), offset % 8, width);
+    }
+
+    /** Stores the lowest {@code width} bits of a number. A long string is first divided into pages, if allowed. */
+    static void writeBits(StringValue value, long offset, int width, long bits, BooleanSupplier pagesAllowed) {
+        int length = lengthFor(offset + width);
+        if (pagesAllowed.getAsBoolean()) {
+            value.pageIfLong(length);
+        }
+        byte[] bytes = bytesOf(value, offset, offset + width);
+        Bits.write(bytes, offset % 8, width, bits);
+        value.write((int) (offset / 8), bytes);
+    }
+
+    /** Returns the length of a string that has room for a number of bits, and fails if no string can be so long. */
+    static int lengthFor(long bits) {
         long length = (bits + 7) / 8;
         if (length > Limits.MAX_VALUE_BYTES) {
             throw new CommandException(BAD_OFFSET + ": a string has at most " + 8L * Limits.MAX_VALUE_BYTES
                     + " bits, so divide a larger bitmap among several keys");
         }
-        return Arrays.copyOf(value, Math.max(value.length, (int) length));
+        return (int) length;
     }
 
     /** Stores a changed value in the command's first key, and keeps the key's expiry. */
-    static void update(Invocation in, byte[] value) {
-        in.keyspace().putString(in.key(1), UnsafeBytes.wrap(value), Expiry.keep());
+    static void update(Invocation in, StringValue value) {
+        value.save();
         in.event('$', "setbit", in.key(1));
     }
 
-    private static Reply set(Invocation in) {
+    private static Reply set(Invocation in, BooleanSupplier pagesAllowed) {
         long offset = offset(in.raw(2), 1);
         long bit = in.integer(3, BAD_BIT);
         if (bit != 0 && bit != 1) {
             throw new CommandException(BAD_BIT);
         }
-        byte[] old = valueOrEmpty(in, 1);
-        int oldBit = Bits.get(old, offset);
-        if (oldBit != bit || offset >= 8L * old.length) {
-            byte[] value = copyWithRoom(old, offset + 1);
-            Bits.write(value, offset, 1, bit);
+        StringValue value = open(in);
+        long oldBit = readBits(value, offset, 1);
+        if (oldBit != bit || offset >= 8L * value.length()) {
+            writeBits(value, offset, 1, bit, pagesAllowed);
             update(in, value);
         }
         return Reply.integer(oldBit);
@@ -147,8 +176,8 @@ public final class BitCommands {
     }
 
     private static Reply count(Invocation in) {
-        byte[] value = value(in, 1);
-        if (value == null) {
+        StringValue value = open(in);
+        if (!in.keyspace().exists(in.key(1))) {
             return Replies.ZERO;
         }
         if (in.size() == 3 || in.size() > 5) {
@@ -160,7 +189,9 @@ public final class BitCommands {
             return Replies.ZERO;
         }
         Range range = Range.of(value, start, end, unitBits(in, 4));
-        return Reply.integer(Bits.count(value, range.from(), range.to()));
+        long skipped = range.from() / 8 * 8;
+        return Reply.integer(
+                Bits.count(bytesOf(value, range.from(), range.to()), range.from() - skipped, range.to() - skipped));
     }
 
     private static Reply position(Invocation in) {
@@ -168,8 +199,8 @@ public final class BitCommands {
         if (bit != 0 && bit != 1) {
             throw new CommandException("ERR The bit argument must be 1 or 0.");
         }
-        byte[] value = value(in, 1);
-        if (value == null) {
+        StringValue value = open(in);
+        if (!in.keyspace().exists(in.key(1))) {
             return Reply.integer(bit == 0 ? 0 : -1);
         }
         if (in.size() > 6) {
@@ -179,10 +210,23 @@ public final class BitCommands {
         int unitBits = unitBits(in, 5);
         boolean hasEnd = in.size() > 4;
         Range range = Range.of(value, start, hasEnd ? in.integer(4) : -1, unitBits);
-        long found = Bits.find(value, (int) bit, range.from(), range.to());
+        long found = find(value, (int) bit, range);
         // If the client gives no end, the string counts as followed by zeros.
         boolean inPadding = found < 0 && bit == 0 && !hasEnd && range.from() < range.to();
         return Reply.integer(inPadding ? range.to() : found);
+    }
+
+    /** Returns the first position in a range that has the given bit, or -1. */
+    private static long find(StringValue value, int bit, Range range) {
+        for (long from = range.from(); from < range.to(); from += 8L * SEARCH_BYTES) {
+            long to = Math.min(range.to(), from + 8L * SEARCH_BYTES);
+            long skipped = from / 8 * 8;
+            long found = Bits.find(bytesOf(value, from, to), bit, from - skipped, to - skipped);
+            if (found >= 0) {
+                return skipped + found;
+            }
+        }
+        return -1;
     }
 
     private static IntBinaryOperator operator(Invocation in) {

@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.data;
 
+import io.elastickv.api.internal.collection.StringValue;
 import io.elastickv.redis.internal.command.Ascii;
 import io.elastickv.redis.internal.command.CommandException;
 import io.elastickv.redis.internal.command.Invocation;
@@ -9,6 +10,7 @@ import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@code BITFIELD} and {@code BITFIELD_RO}, which treat parts of a string as integers. */
@@ -43,8 +45,8 @@ final class BitFields {
             return signed ? bits << unused >> unused : bits << unused >>> unused;
         }
 
-        long read(byte[] bytes) {
-            return wrap(Bits.read(bytes, offset, width));
+        long read(StringValue value) {
+            return wrap(BitCommands.readBits(value, offset, width));
         }
     }
 
@@ -70,7 +72,7 @@ final class BitFields {
 
     private BitFields() {}
 
-    static Reply run(Invocation in, boolean readOnly) {
+    static Reply run(Invocation in, boolean readOnly, BooleanSupplier pagesAllowed) {
         List<Step> steps = parse(in);
         long writtenBits = 0;
         for (Step step : steps) {
@@ -82,9 +84,12 @@ final class BitFields {
         if (readOnly && writtenBits > 0) {
             throw new CommandException("ERR BITFIELD_RO only supports the GET subcommand");
         }
-        byte[] old = BitCommands.valueOrEmpty(in, 1);
-        byte[] value = writtenBits == 0 ? old : BitCommands.copyWithRoom(old, writtenBits);
-        boolean changed = value.length > old.length;
+        StringValue value = BitCommands.open(in);
+        boolean changed = BitCommands.lengthFor(writtenBits) > value.length();
+        if (changed) {
+            // As in Redis, the string grows even if a step then fails because of an overflow.
+            BitCommands.writeBits(value, writtenBits - 1, 1, 0, pagesAllowed);
+        }
         List<Reply> replies = new ArrayList<>();
         for (Step step : steps) {
             Field field = step.field();
@@ -95,7 +100,7 @@ final class BitFields {
                 continue;
             }
             if (after != before) {
-                Bits.write(value, field.offset(), field.width(), after);
+                BitCommands.writeBits(value, field.offset(), field.width(), after, pagesAllowed);
                 changed = true;
             }
             replies.add(Reply.integer(step.action() == Action.INCRBY ? after : before));
