@@ -1,29 +1,16 @@
 package io.elastickv.redis;
 
-import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
-import io.elastickv.api.Limits;
-import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.internal.KeyspaceEvents;
 import io.elastickv.api.internal.MessageBus;
-import io.elastickv.api.internal.Placeholders;
-import io.elastickv.redis.internal.acl.Rules;
-import io.elastickv.redis.internal.acl.User;
-import io.elastickv.redis.internal.acl.Users;
-import io.elastickv.redis.internal.resp.RequestParser;
-import io.elastickv.redis.internal.script.ScriptLimits;
 import io.elastickv.redis.internal.server.RedisServer;
-import io.elastickv.redis.internal.server.TlsSettings;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Serves a node's store to Redis clients over RESP2 and RESP3. Both standalone clients and Redis Cluster clients work.
@@ -78,33 +65,8 @@ public final class RedisAdapter implements AutoCloseable {
     /** Configures and starts a {@link RedisAdapter}. A builder is not thread-safe. */
     public static final class Builder {
 
-        private static final int MAX_STRING_BYTES = Limits.MAX_VALUE_BYTES + 64 * 1024;
-        private static final int MAX_ARGUMENTS = 1024 * 1024;
-        private static final long MAX_REQUEST_BYTES = 64L * 1024 * 1024;
-        private static final Duration READ_PATIENCE = Duration.ofMinutes(5);
-
         private final ElastickvNode node;
-        private String host = "127.0.0.1";
-        private int port = 6379;
-        private @Nullable String advertisedHost;
-        private int advertisedPort;
-        private @Nullable Bytes password;
-        private final Map<String, User> users = new HashMap<>();
-        private @Nullable Path aclFile;
-        private @Nullable Supplier<SSLContext> tls;
-        private boolean requireClientCertificates;
-        private Duration tlsHandshakeTimeout = Duration.ofSeconds(10);
-        private Duration timeout = Duration.ofSeconds(5);
-        private @Nullable Duration scriptTimeLimit;
-        private long scriptMemoryLimit = ScriptLimits.defaultMemoryBytes();
-        private int maxClients = 10_000;
-        private int threads = Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors()));
-        private int maxPipeline = 512;
-        private boolean orderAcrossKeys = true;
-        private @Nullable KeyspaceEvents keyspaceEvents;
-        private long maxUnreadBytes =
-                Math.max(MAX_REQUEST_BYTES / 2, Runtime.getRuntime().maxMemory() / 16);
-        private InstantSource clock = InstantSource.system();
+        private final AdapterSettings settings = new AdapterSettings();
 
         private Builder(ElastickvNode node) {
             this.node = Objects.requireNonNull(node, "node");
@@ -119,14 +81,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code bindPort} is not from 0 to 65535, or {@code bindHost} is blank
          */
         public Builder bind(String bindHost, int bindPort) {
-            if (Objects.requireNonNull(bindHost, "host").isBlank()) {
-                throw new IllegalArgumentException("host = \"" + bindHost + "\": must not be empty");
-            }
-            if (bindPort < 0 || bindPort > 65535) {
-                throw new IllegalArgumentException("port = " + bindPort + ": must be from 0 to 65535");
-            }
-            host = bindHost;
-            port = bindPort;
+            settings.bind(bindHost, bindPort);
             return this;
         }
 
@@ -139,10 +94,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code value} is blank
          */
         public Builder advertisedHost(String value) {
-            if (Objects.requireNonNull(value, "advertisedHost").isBlank()) {
-                throw new IllegalArgumentException("advertisedHost = \"" + value + "\": must not be empty");
-            }
-            advertisedHost = value;
+            settings.advertisedHost(value);
             return this;
         }
 
@@ -155,10 +107,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code value} is not from 1 to 65535
          */
         public Builder advertisedPort(int value) {
-            if (value < 1 || value > 65535) {
-                throw new IllegalArgumentException("advertisedPort = " + value + ": must be from 1 to 65535");
-            }
-            advertisedPort = value;
+            settings.advertisedPort(value);
             return this;
         }
 
@@ -172,10 +121,7 @@ public final class RedisAdapter implements AutoCloseable {
          *     <code>${PASSWORD}</code>
          */
         public Builder password(String value) {
-            if (Objects.requireNonNull(value, "password").isEmpty()) {
-                throw new IllegalArgumentException("password = \"\": must not be empty");
-            }
-            password = Bytes.utf8(Placeholders.requireResolved("password", value));
+            settings.password(value);
             return this;
         }
 
@@ -194,10 +140,7 @@ public final class RedisAdapter implements AutoCloseable {
          *     gives the rule's position but never the rule's text.
          */
         public Builder user(String name, String rules) {
-            User user = Rules.parse(Objects.requireNonNull(name, "name"), Objects.requireNonNull(rules, "rules"));
-            if (users.putIfAbsent(name, user) != null) {
-                throw new IllegalArgumentException("user = " + name + ": defined twice");
-            }
+            settings.user(name, rules);
             return this;
         }
 
@@ -210,7 +153,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @return this builder
          */
         public Builder aclFile(Path value) {
-            aclFile = Objects.requireNonNull(value, "aclFile");
+            settings.aclFile(value);
             return this;
         }
 
@@ -229,7 +172,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @return this builder
          */
         public Builder tls(Supplier<SSLContext> contexts) {
-            tls = Objects.requireNonNull(contexts, "tls");
+            settings.tls(contexts);
             return this;
         }
 
@@ -241,7 +184,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @return this builder
          */
         public Builder requireClientCertificates(boolean value) {
-            requireClientCertificates = value;
+            settings.requireClientCertificates(value);
             return this;
         }
 
@@ -253,7 +196,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code value} is less than 1 ms
          */
         public Builder tlsHandshakeTimeout(Duration value) {
-            tlsHandshakeTimeout = atLeastAMillisecond("tlsHandshakeTimeout", value);
+            settings.tlsHandshakeTimeout(value);
             return this;
         }
 
@@ -265,7 +208,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code value} is less than 1 ms
          */
         public Builder timeout(Duration value) {
-            timeout = atLeastAMillisecond("timeout", value);
+            settings.timeout(value);
             return this;
         }
 
@@ -280,7 +223,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if the limit is less than 1 ms
          */
         public Builder scriptTimeLimit(Duration value) {
-            scriptTimeLimit = atLeastAMillisecond("scriptTimeLimit", value);
+            settings.scriptTimeLimit(value);
             return this;
         }
 
@@ -294,10 +237,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if the limit is not positive
          */
         public Builder scriptMemoryLimit(long bytes) {
-            if (bytes < 1) {
-                throw new IllegalArgumentException("scriptMemoryLimit = " + bytes + ": must be positive");
-            }
-            scriptMemoryLimit = bytes;
+            settings.scriptMemoryLimit(bytes);
             return this;
         }
 
@@ -309,7 +249,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code value} is not positive
          */
         public Builder maxClients(int value) {
-            maxClients = positive("maxClients", value);
+            settings.maxClients(value);
             return this;
         }
 
@@ -321,7 +261,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code value} is not positive
          */
         public Builder threads(int value) {
-            threads = positive("threads", value);
+            settings.threads(value);
             return this;
         }
 
@@ -334,7 +274,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code value} is not positive
          */
         public Builder maxPipeline(int value) {
-            maxPipeline = positive("maxPipeline", value);
+            settings.maxPipeline(value);
             return this;
         }
 
@@ -349,7 +289,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @return this builder
          */
         public Builder orderAcrossKeys(boolean value) {
-            orderAcrossKeys = value;
+            settings.orderAcrossKeys(value);
             return this;
         }
 
@@ -370,10 +310,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code value} is not positive
          */
         public Builder maxUnreadBytes(long value) {
-            if (value < 1) {
-                throw new IllegalArgumentException("maxUnreadBytes = " + value + ": must be positive");
-            }
-            maxUnreadBytes = value;
+            settings.maxUnreadBytes(value);
             return this;
         }
 
@@ -384,7 +321,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @return this builder
          */
         public Builder clock(InstantSource value) {
-            clock = Objects.requireNonNull(value, "clock");
+            settings.clock(value);
             return this;
         }
 
@@ -398,11 +335,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if the value contains a letter that Redis does not define
          */
         public Builder notifyKeyspaceEvents(String value) {
-            try {
-                keyspaceEvents = KeyspaceEvents.parse(Objects.requireNonNull(value, "notifyKeyspaceEvents"));
-            } catch (IllegalArgumentException e) {
-                throw new IllegalArgumentException("notifyKeyspaceEvents = " + value + ": " + e.getMessage(), e);
-            }
+            settings.notifyKeyspaceEvents(value);
             return this;
         }
 
@@ -416,63 +349,12 @@ public final class RedisAdapter implements AutoCloseable {
          *     enabled
          */
         public RedisAdapter start() {
-            if (requireClientCertificates && tls == null) {
-                throw new IllegalArgumentException("requireClientCertificates = true: needs tls");
-            }
-            if (password != null && users.containsKey(Users.DEFAULT)) {
-                throw new IllegalArgumentException(
-                        "password and user = default: both settings define the user 'default'; remove one"
-                                + " of them. To keep both a password and rules, put the password into the user's"
-                                + " rules");
-            }
-            RedisAdapter adapter = new RedisAdapter(new RedisServer(
-                    node,
-                    new RedisServer.Config(
-                            host,
-                            port,
-                            advertisedHost,
-                            advertisedPort,
-                            password,
-                            new Users(password == null ? null : UnsafeBytes.array(password), users.values(), aclFile),
-                            tls == null ? null : new TlsSettings(tls, requireClientCertificates, tlsHandshakeTimeout),
-                            timeout,
-                            scriptLimits(),
-                            maxClients,
-                            threads,
-                            maxPipeline,
-                            orderAcrossKeys,
-                            maxUnreadBytes,
-                            READ_PATIENCE,
-                            new RequestParser.Limits(MAX_STRING_BYTES, MAX_ARGUMENTS, MAX_REQUEST_BYTES),
-                            clock)));
-            KeyspaceEvents events = keyspaceEvents;
+            RedisAdapter adapter = new RedisAdapter(new RedisServer(node, settings.toConfig()));
+            KeyspaceEvents events = settings.keyspaceEvents();
             if (events != null) {
                 MessageBus.find(node).ifPresent(bus -> bus.configureKeyspaceEvents(events));
             }
             return adapter;
-        }
-
-        private ScriptLimits scriptLimits() {
-            Duration time = scriptTimeLimit != null ? scriptTimeLimit : ScriptLimits.defaultTime(timeout);
-            if (time.compareTo(timeout) >= 0) {
-                throw new IllegalArgumentException(
-                        "scriptTimeLimit = " + time + ": must be less than timeout = " + timeout);
-            }
-            return new ScriptLimits(time, scriptMemoryLimit);
-        }
-
-        private static Duration atLeastAMillisecond(String name, Duration value) {
-            if (Objects.requireNonNull(value, name).compareTo(Duration.ofMillis(1)) < 0) {
-                throw new IllegalArgumentException(name + " = " + value + ": must be at least 1 ms");
-            }
-            return value;
-        }
-
-        private static int positive(String name, int value) {
-            if (value < 1) {
-                throw new IllegalArgumentException(name + " = " + value + ": must be positive");
-            }
-            return value;
         }
     }
 }

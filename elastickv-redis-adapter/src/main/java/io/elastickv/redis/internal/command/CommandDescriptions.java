@@ -64,7 +64,7 @@ final class CommandDescriptions {
                 Reply.integer(last),
                 Reply.integer(step),
                 words(categories(spec)),
-                strings(spec.tips()),
+                strings(spec.documentation().tips),
                 new Reply.Group(keySpecs),
                 new Reply.Group(subcommands));
     }
@@ -112,12 +112,15 @@ final class CommandDescriptions {
 
     static Reply docs(CommandSpec spec) {
         List<Reply> items = new ArrayList<>();
-        add(items, "summary", Reply.bulk(spec.summary()));
-        add(items, "since", Reply.bulk(spec.since()));
+        add(items, "summary", Reply.bulk(spec.documentation().summary));
+        add(items, "since", Reply.bulk(spec.documentation().since));
         add(items, "group", Reply.bulk(spec.group()));
-        add(items, "complexity", Reply.bulk(spec.complexity()));
-        if (!spec.syntax().isEmpty()) {
-            add(items, "arguments", Syntax.arguments(spec.syntax(), !spec.keys().isEmpty()));
+        add(items, "complexity", Reply.bulk(spec.documentation().complexity));
+        if (!spec.documentation().syntax.isEmpty()) {
+            add(
+                    items,
+                    "arguments",
+                    Syntax.arguments(spec.documentation().syntax, !spec.keys().isEmpty()));
         }
         if (spec.isContainer()) {
             List<Reply> subcommands = new ArrayList<>();

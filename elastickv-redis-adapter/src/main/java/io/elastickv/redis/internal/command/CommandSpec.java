@@ -1,7 +1,6 @@
 package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.Bytes;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -50,8 +49,8 @@ public final class CommandSpec {
     private final int arity;
     private final @Nullable CommandSpec parent;
     private final Map<String, CommandSpec> subcommands = new LinkedHashMap<>();
-    private final List<KeySpec> keys = new ArrayList<>();
-    private final List<String> tips = new ArrayList<>();
+    private final KeyPositions keys = new KeyPositions();
+    private final CommandDocumentation documentation = new CommandDocumentation();
     private final CommandStatistics statistics = new CommandStatistics();
     private List<String> flags = List.of();
     private boolean writes;
@@ -60,10 +59,6 @@ public final class CommandSpec {
     private @Nullable Predicate<Call> mergeable;
     private @Nullable GroupHandler groupHandler;
 
-    /** The argument index of the key if the command always has exactly one key, and otherwise 0. */
-    private int singleKeyIndex;
-
-    private @Nullable Function<Arguments, List<Bytes>> moreKeys;
     private @Nullable DataCommand dataCommand;
     private @Nullable DataCommand inScripts;
     private @Nullable Handler shortcut;
@@ -77,11 +72,6 @@ public final class CommandSpec {
         }
     };
 
-    private String group = "generic";
-    private String since = "1.0.0";
-    private String complexity = "O(1)";
-    private String summary = "";
-    private String syntax = "";
     private @Nullable Handler handler;
     private @Nullable Function<Call, Handler> arrival;
     private @Nullable Predicate<Call> combinable;
@@ -150,7 +140,7 @@ public final class CommandSpec {
         if (takesShortcut()) {
             return mergeable != null && mergeable.test(call);
         }
-        return dataCommand != null && handler == null && singleKeyIndex > 0 && order == Order.BY_KEY && !blocks();
+        return dataCommand != null && handler == null && keys.isSingle() && order == Order.BY_KEY && !blocks();
     }
 
     /** Executes mergeable calls that have the same key. */
@@ -232,21 +222,7 @@ public final class CommandSpec {
      * @throws CommandException if a key is empty, too long or reserved
      */
     public Bytes[] keysOf(Arguments call) {
-        if (singleKeyIndex > 0) {
-            return new Bytes[] {call.key(singleKeyIndex)};
-        }
-        List<Bytes> result = new ArrayList<>();
-        for (KeySpec part : keys) {
-            if (!part.notKeys()) {
-                for (int index : part.indexes(call.arguments())) {
-                    result.add(call.key(index));
-                }
-            }
-        }
-        if (moreKeys != null) {
-            result.addAll(moreKeys.apply(call));
-        }
-        return result.toArray(new Bytes[0]);
+        return keys.keysOf(call);
     }
 
     /** Returns the code that runs the command at the leader, or null if the command runs only in the adapter. */
@@ -262,7 +238,7 @@ public final class CommandSpec {
     }
 
     List<KeySpec> keys() {
-        return keys;
+        return keys.parts();
     }
 
     public List<String> flags() {
@@ -273,35 +249,19 @@ public final class CommandSpec {
         return categories;
     }
 
-    public List<String> tips() {
-        return tips;
-    }
-
     public String group() {
-        return group;
+        return documentation.group;
     }
 
-    public String since() {
-        return since;
-    }
-
-    public String complexity() {
-        return complexity;
-    }
-
-    public String summary() {
-        return summary;
-    }
-
-    public String syntax() {
-        return syntax;
+    CommandDocumentation documentation() {
+        return documentation;
     }
 
     // The remaining methods define the command while the command table is built.
 
     public CommandSpec sub(String subName, int subArity) {
         CommandSpec sub = new CommandSpec(table, subName, subArity, this);
-        sub.group = group;
+        sub.group(group());
         subcommands.put(subName, sub);
         return sub;
     }
@@ -318,7 +278,7 @@ public final class CommandSpec {
     }
 
     public CommandSpec tips(String words) {
-        tips.addAll(List.of(words.split(" ")));
+        documentation.tips.addAll(List.of(words.split(" ")));
         return this;
     }
 
@@ -352,8 +312,6 @@ public final class CommandSpec {
 
     private CommandSpec add(KeySpec part) {
         keys.add(part);
-        boolean single = keys.size() == 1 && !part.movable() && !part.notKeys() && part.last() == 0;
-        singleKeyIndex = single && moreKeys == null ? part.first() : 0;
         return orderedByKey();
     }
 
@@ -364,8 +322,7 @@ public final class CommandSpec {
      * for.
      */
     public CommandSpec alsoUses(Function<Arguments, List<Bytes>> storeKeys) {
-        moreKeys = storeKeys;
-        singleKeyIndex = 0;
+        keys.addDerived(storeKeys);
         return orderedByKey();
     }
 
@@ -403,23 +360,23 @@ public final class CommandSpec {
     }
 
     public CommandSpec group(String value) {
-        group = value;
+        documentation.group = value;
         return this;
     }
 
     public CommandSpec since(String value) {
-        since = value;
+        documentation.since = value;
         return this;
     }
 
     public CommandSpec complexity(String value) {
-        complexity = value;
+        documentation.complexity = value;
         return this;
     }
 
     public CommandSpec doc(String value, String arguments) {
-        summary = value;
-        syntax = arguments;
+        documentation.summary = value;
+        documentation.syntax = arguments;
         return this;
     }
 

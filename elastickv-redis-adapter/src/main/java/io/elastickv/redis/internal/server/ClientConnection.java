@@ -6,18 +6,12 @@ import io.elastickv.redis.internal.resp.Reply;
 import io.elastickv.redis.internal.resp.ReplyWriter;
 import io.elastickv.redis.internal.resp.RequestParser;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.io.IOException;
-import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,27 +29,25 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
 
     private final RedisServer server;
     private final RequestParser parser;
+    private final UnparsedInput received = new UnparsedInput();
+    private final StallDetector stalls;
     private @Nullable ChannelHandlerContext context;
     private @Nullable Session session;
     private @Nullable CommandPipeline pipeline;
     private @Nullable ReplyWriter writer;
-    private @Nullable ByteBuf received;
     /** The command that is waiting for {@code CLIENT PAUSE} to end. Later commands are not read in the meantime. */
     private byte @Nullable [][] held;
 
     private boolean parsing;
     /** Whether the client has shut down its output. The client may still be waiting for replies. */
     private boolean inputEnded;
-    /** Whether a check for a client that does not read its replies is scheduled. */
-    private boolean stallCheckScheduled;
-
-    private long writableTimes;
 
     private boolean disconnected;
 
     ClientConnection(RedisServer server) {
         this.server = server;
         this.parser = new RequestParser(server.parserLimits());
+        this.stalls = new StallDetector(server);
     }
 
     @Override
@@ -96,35 +88,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
             in.release();
             return;
         }
-        if (received == null) {
-            received = in;
-        } else {
-            append(received, in, ctx.alloc());
-        }
+        received.append(in, ctx.alloc());
         parse();
-    }
-
-    /**
-     * Appends received bytes to the unparsed input. The input accumulates on the heap, because in many containers the
-     * direct memory limit is smaller than one large value.
-     */
-    private void append(ByteBuf before, ByteBuf in, ByteBufAllocator allocator) {
-        try {
-            ByteBuf all = before;
-            if (before.isDirect()) {
-                all = allocator.heapBuffer(before.readableBytes() + in.readableBytes());
-                all.writeBytes(before);
-                received = all;
-                before.release();
-            } else {
-                // Discard the bytes that have been parsed. Otherwise, the buffer would keep growing until a network
-                // read happens to end exactly at the end of a command.
-                all.discardSomeReadBytes();
-            }
-            all.writeBytes(in);
-        } finally {
-            in.release();
-        }
     }
 
     /** Parses commands from the received bytes until the bytes are used up or the pipeline is full. */
@@ -140,13 +105,13 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
                 more = takeCommands(commands);
                 // Commands that complete immediately free up room in the pipeline.
                 commands.drain();
-                more &= received != null && held == null && !commands.closing() && !isBusy(commands);
+                more &= !received.isEmpty() && held == null && !commands.closing() && !isBusy(commands);
             }
         } finally {
             parsing = false;
         }
         if (commands.closing() || (disconnected && held == null && !isBusy(commands))) {
-            releaseReceived();
+            received.release();
         }
         if (inputEnded) {
             endAfterReplies(commands);
@@ -154,7 +119,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
             boolean room = held == null && (commands.waiting() ? canBufferMore() : !commands.full());
             Objects.requireNonNull(context).channel().config().setAutoRead(room || commands.closing());
             if (commands.full()) {
-                scheduleStallCheck(commands);
+                stalls.scheduleCheck(Objects.requireNonNull(context), commands);
             }
         }
     }
@@ -174,7 +139,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
      * receives.
      */
     private boolean canBufferMore() {
-        if (received == null || received.readableBytes() <= server.maxUnreadBytes()) {
+        if (received.size() <= server.maxUnreadBytes()) {
             return true;
         }
         Session client = Objects.requireNonNull(session);
@@ -222,15 +187,15 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     }
 
     private void endAfterReplies(CommandPipeline commands) {
-        if (!disconnected && !commands.closing() && held == null && (received == null || !isBusy(commands))) {
-            releaseReceived(); // Any unparsed bytes are part of a command that can never be completed.
+        if (!disconnected && !commands.closing() && held == null && (received.isEmpty() || !isBusy(commands))) {
+            received.release(); // Any unparsed bytes are part of a command that can never be completed.
             commands.closeAfterReplies();
         }
     }
 
     /** Submits the received commands to the pipeline. Returns true if parsing stopped because the pipeline is busy. */
     private boolean takeCommands(CommandPipeline commands) {
-        ByteBuf in = received;
+        ByteBuf in = received.bytes();
         if (in == null) {
             return false;
         }
@@ -257,7 +222,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
             commands.abort("ERR Protocol error: " + e.getMessage());
         }
         if (!in.isReadable()) {
-            releaseReceived();
+            received.release();
         }
         return false;
     }
@@ -275,14 +240,6 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
         });
     }
 
-    private void releaseReceived() {
-        ByteBuf in = received;
-        if (in != null) {
-            received = null;
-            in.release();
-        }
-    }
-
     /** Resumes reading if the pipeline has room again. */
     private void resume() {
         CommandPipeline commands = pipeline;
@@ -290,73 +247,19 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
             return;
         }
         if (commands.full()) {
-            scheduleStallCheck(commands);
+            stalls.scheduleCheck(Objects.requireNonNull(context), commands);
             return;
         }
-        if (received != null) {
+        if (!received.isEmpty()) {
             parse();
         } else if (!disconnected && !inputEnded) {
             Objects.requireNonNull(context).channel().config().setAutoRead(true);
         }
     }
 
-    /**
-     * Schedules a check that disconnects the client if the client reads no replies within the read timeout. The check
-     * breaks a deadlock. The adapter stops reading commands when the unread replies exceed the buffer limit. Many
-     * clients, in turn, read no reply until they have sent all their commands, so both sides would wait forever.
-     */
-    private void scheduleStallCheck(CommandPipeline commands) {
-        ChannelHandlerContext ctx = Objects.requireNonNull(context);
-        if (stallCheckScheduled || disconnected || ctx.channel().isWritable()) {
-            return;
-        }
-        stallCheckScheduled = true;
-        List<Long> before = sent(ctx.channel());
-        ScheduledFuture<?> unused = ctx.executor()
-                .schedule(
-                        () -> {
-                            stallCheckScheduled = false;
-                            if (disconnected
-                                    || !commands.full()
-                                    || ctx.channel().isWritable()) {
-                                return;
-                            }
-                            if (!sent(ctx.channel()).equals(before)) {
-                                scheduleStallCheck(commands);
-                                return;
-                            }
-                            LOG.warn(
-                                    "Redis client {} has not read its replies for {}, so its connection was"
-                                            + " closed. If the replies to a pipeline exceed {} bytes, read them"
-                                            + " while sending the pipeline, or increase maxUnreadBytes.",
-                                    Objects.requireNonNull(session).remoteAddress(),
-                                    server.readTimeout(),
-                                    server.maxUnreadBytes());
-                            ctx.close();
-                        },
-                        server.readTimeout().toMillis(),
-                        TimeUnit.MILLISECONDS);
-    }
-
-    /**
-     * Returns counters that change when the client reads replies. If two calls return equal results, the client counts
-     * as stalled. The counters may change only after the client has read several hundred kilobytes. The three counters
-     * are:
-     *
-     * <ul>
-     *   <li>the number of times that the channel's writability has changed
-     *   <li>the number of unsent bytes
-     *   <li>the number of bytes already sent from the first pending message
-     * </ul>
-     */
-    private List<Long> sent(Channel channel) {
-        ChannelOutboundBuffer out = channel.unsafe().outboundBuffer();
-        return out == null ? List.of() : List.of(writableTimes, out.totalPendingWriteBytes(), out.currentProgress());
-    }
-
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-        writableTimes++;
+        stalls.writabilityChanged();
         CommandPipeline commands = pipeline;
         if (commands != null && ctx.channel().isWritable()) {
             commands.writeReplies();
@@ -380,7 +283,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
             resume();
         }
         if (pipeline == null || pipeline.closing()) {
-            releaseReceived();
+            received.release();
         }
         if (writer != null) {
             writer.discard();

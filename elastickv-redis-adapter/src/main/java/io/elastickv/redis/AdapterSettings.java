@@ -1,0 +1,222 @@
+package io.elastickv.redis;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Limits;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.KeyspaceEvents;
+import io.elastickv.api.internal.Placeholders;
+import io.elastickv.redis.internal.acl.Rules;
+import io.elastickv.redis.internal.acl.User;
+import io.elastickv.redis.internal.acl.Users;
+import io.elastickv.redis.internal.resp.RequestParser;
+import io.elastickv.redis.internal.script.ScriptLimits;
+import io.elastickv.redis.internal.server.RedisServer;
+import io.elastickv.redis.internal.server.TlsSettings;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds and validates the settings of a {@link RedisAdapter.Builder}. The builder's methods of the same names describe
+ * the settings.
+ */
+final class AdapterSettings {
+
+    private static final int MAX_STRING_BYTES = Limits.MAX_VALUE_BYTES + 64 * 1024;
+    private static final int MAX_ARGUMENTS = 1024 * 1024;
+    private static final long MAX_REQUEST_BYTES = 64L * 1024 * 1024;
+    private static final Duration READ_PATIENCE = Duration.ofMinutes(5);
+
+    private String host = "127.0.0.1";
+    private int port = 6379;
+    private @Nullable String advertisedHost;
+    private int advertisedPort;
+    private @Nullable Bytes password;
+    private final Map<String, User> users = new HashMap<>();
+    private @Nullable Path aclFile;
+    private @Nullable Supplier<SSLContext> tls;
+    private boolean requireClientCertificates;
+    private Duration tlsHandshakeTimeout = Duration.ofSeconds(10);
+    private Duration timeout = Duration.ofSeconds(5);
+    private @Nullable Duration scriptTimeLimit;
+    private long scriptMemoryLimit = ScriptLimits.defaultMemoryBytes();
+    private int maxClients = 10_000;
+    private int threads = Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors()));
+    private int maxPipeline = 512;
+    private boolean orderAcrossKeys = true;
+    private @Nullable KeyspaceEvents keyspaceEvents;
+    private long maxUnreadBytes =
+            Math.max(MAX_REQUEST_BYTES / 2, Runtime.getRuntime().maxMemory() / 16);
+    private InstantSource clock = InstantSource.system();
+
+    void bind(String bindHost, int bindPort) {
+        if (Objects.requireNonNull(bindHost, "host").isBlank()) {
+            throw new IllegalArgumentException("host = \"" + bindHost + "\": must not be empty");
+        }
+        if (bindPort < 0 || bindPort > 65535) {
+            throw new IllegalArgumentException("port = " + bindPort + ": must be from 0 to 65535");
+        }
+        host = bindHost;
+        port = bindPort;
+    }
+
+    void advertisedHost(String value) {
+        if (Objects.requireNonNull(value, "advertisedHost").isBlank()) {
+            throw new IllegalArgumentException("advertisedHost = \"" + value + "\": must not be empty");
+        }
+        advertisedHost = value;
+    }
+
+    void advertisedPort(int value) {
+        if (value < 1 || value > 65535) {
+            throw new IllegalArgumentException("advertisedPort = " + value + ": must be from 1 to 65535");
+        }
+        advertisedPort = value;
+    }
+
+    void password(String value) {
+        if (Objects.requireNonNull(value, "password").isEmpty()) {
+            throw new IllegalArgumentException("password = \"\": must not be empty");
+        }
+        password = Bytes.utf8(Placeholders.requireResolved("password", value));
+    }
+
+    void user(String name, String rules) {
+        User user = Rules.parse(Objects.requireNonNull(name, "name"), Objects.requireNonNull(rules, "rules"));
+        if (users.putIfAbsent(name, user) != null) {
+            throw new IllegalArgumentException("user = " + name + ": defined twice");
+        }
+    }
+
+    void tlsHandshakeTimeout(Duration value) {
+        tlsHandshakeTimeout = atLeastAMillisecond("tlsHandshakeTimeout", value);
+    }
+
+    void timeout(Duration value) {
+        timeout = atLeastAMillisecond("timeout", value);
+    }
+
+    void scriptTimeLimit(Duration value) {
+        scriptTimeLimit = atLeastAMillisecond("scriptTimeLimit", value);
+    }
+
+    void scriptMemoryLimit(long bytes) {
+        if (bytes < 1) {
+            throw new IllegalArgumentException("scriptMemoryLimit = " + bytes + ": must be positive");
+        }
+        scriptMemoryLimit = bytes;
+    }
+
+    void maxClients(int value) {
+        maxClients = positive("maxClients", value);
+    }
+
+    void threads(int value) {
+        threads = positive("threads", value);
+    }
+
+    void maxPipeline(int value) {
+        maxPipeline = positive("maxPipeline", value);
+    }
+
+    void maxUnreadBytes(long value) {
+        if (value < 1) {
+            throw new IllegalArgumentException("maxUnreadBytes = " + value + ": must be positive");
+        }
+        maxUnreadBytes = value;
+    }
+
+    void notifyKeyspaceEvents(String value) {
+        try {
+            keyspaceEvents = KeyspaceEvents.parse(Objects.requireNonNull(value, "notifyKeyspaceEvents"));
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("notifyKeyspaceEvents = " + value + ": " + e.getMessage(), e);
+        }
+    }
+
+    void aclFile(Path value) {
+        aclFile = Objects.requireNonNull(value, "aclFile");
+    }
+
+    void tls(Supplier<SSLContext> contexts) {
+        tls = Objects.requireNonNull(contexts, "tls");
+    }
+
+    void requireClientCertificates(boolean value) {
+        requireClientCertificates = value;
+    }
+
+    void orderAcrossKeys(boolean value) {
+        orderAcrossKeys = value;
+    }
+
+    void clock(InstantSource value) {
+        clock = Objects.requireNonNull(value, "clock");
+    }
+
+    /** Returns the keyspace notifications to select, or null to leave the cluster's selection unchanged. */
+    @Nullable
+    KeyspaceEvents keyspaceEvents() {
+        return keyspaceEvents;
+    }
+
+    /** Checks that the settings do not contradict each other, and returns the configuration of the server. */
+    RedisServer.Config toConfig() {
+        if (requireClientCertificates && tls == null) {
+            throw new IllegalArgumentException("requireClientCertificates = true: needs tls");
+        }
+        if (password != null && users.containsKey(Users.DEFAULT)) {
+            throw new IllegalArgumentException(
+                    "password and user = default: both settings define the user 'default'; remove one"
+                            + " of them. To keep both a password and rules, put the password into the user's"
+                            + " rules");
+        }
+        return new RedisServer.Config(
+                host,
+                port,
+                advertisedHost,
+                advertisedPort,
+                password,
+                new Users(password == null ? null : UnsafeBytes.array(password), users.values(), aclFile),
+                tls == null ? null : new TlsSettings(tls, requireClientCertificates, tlsHandshakeTimeout),
+                timeout,
+                scriptLimits(),
+                maxClients,
+                threads,
+                maxPipeline,
+                orderAcrossKeys,
+                maxUnreadBytes,
+                READ_PATIENCE,
+                new RequestParser.Limits(MAX_STRING_BYTES, MAX_ARGUMENTS, MAX_REQUEST_BYTES),
+                clock);
+    }
+
+    private ScriptLimits scriptLimits() {
+        Duration time = scriptTimeLimit != null ? scriptTimeLimit : ScriptLimits.defaultTime(timeout);
+        if (time.compareTo(timeout) >= 0) {
+            throw new IllegalArgumentException(
+                    "scriptTimeLimit = " + time + ": must be less than timeout = " + timeout);
+        }
+        return new ScriptLimits(time, scriptMemoryLimit);
+    }
+
+    private static Duration atLeastAMillisecond(String name, Duration value) {
+        if (Objects.requireNonNull(value, name).compareTo(Duration.ofMillis(1)) < 0) {
+            throw new IllegalArgumentException(name + " = " + value + ": must be at least 1 ms");
+        }
+        return value;
+    }
+
+    private static int positive(String name, int value) {
+        if (value < 1) {
+            throw new IllegalArgumentException(name + " = " + value + ": must be positive");
+        }
+        return value;
+    }
+}

@@ -1,0 +1,62 @@
+package io.elastickv.redis.internal.server;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import org.jspecify.annotations.Nullable;
+
+/** The bytes that a client has sent and that have not been parsed yet. Used only on the connection's event loop. */
+final class UnparsedInput {
+
+    private @Nullable ByteBuf received;
+
+    /**
+     * Appends received bytes to the unparsed input. The input accumulates on the heap, because in many containers the
+     * direct memory limit is smaller than one large value.
+     */
+    void append(ByteBuf in, ByteBufAllocator allocator) {
+        ByteBuf before = received;
+        if (before == null) {
+            received = in;
+            return;
+        }
+        try {
+            ByteBuf all = before;
+            if (before.isDirect()) {
+                all = allocator.heapBuffer(before.readableBytes() + in.readableBytes());
+                all.writeBytes(before);
+                received = all;
+                before.release();
+            } else {
+                // Discard the bytes that have been parsed. Otherwise, the buffer would keep growing until a network
+                // read happens to end exactly at the end of a command.
+                all.discardSomeReadBytes();
+            }
+            all.writeBytes(in);
+        } finally {
+            in.release();
+        }
+    }
+
+    /** Returns the buffer from which the parser reads, or null if there is no input. */
+    @Nullable
+    ByteBuf bytes() {
+        return received;
+    }
+
+    boolean isEmpty() {
+        return received == null;
+    }
+
+    int size() {
+        return received == null ? 0 : received.readableBytes();
+    }
+
+    /** Discards the input and releases its buffer. */
+    void release() {
+        ByteBuf in = received;
+        if (in != null) {
+            received = null;
+            in.release();
+        }
+    }
+}
