@@ -58,7 +58,12 @@ public final class CommandRunner {
 
     private final Server server;
     private final CommandTable table;
+
+    /** Whether this node has learned the cluster's version at least once. */
+    private volatile boolean versionLearned;
+
     private final AsyncKeyValueStore store;
+    private final FallbackTransactions fallback;
     private final @Nullable NodeInternals internals;
     private final InstantSource clock;
     private final TransactionLimiter limiter;
@@ -71,6 +76,7 @@ public final class CommandRunner {
         this.server = server;
         this.table = table;
         this.store = server.node().asyncStore().withTimeout(server.timeout());
+        this.fallback = new FallbackTransactions(server, store);
         this.internals = NodeInternals.find(server.node()).orElse(null);
         this.clock = server.clock();
         this.limiter = new TransactionLimiter(server.timeout());
@@ -133,6 +139,46 @@ public final class CommandRunner {
                             }
                             return 0L; // The activation is waiting for a node that is down.
                         }));
+    }
+
+    /**
+     * Like {@link #whenVersionKnown()}, but does not wait for an activation of version 3 that is still to come.
+     * Commands that also work in earlier versions use this method, because an activation can be delayed by a node that
+     * is down.
+     *
+     * @return a future of whether version 3 is inactive and cannot be activated at present, because the upgrade is on
+     *     hold or a node runs an older release. The result is false if the version cannot be determined, because the
+     *     application has wrapped the node.
+     */
+    public CompletableFuture<Boolean> whenActiveVersionKnown() {
+        NodeInternals node = internals;
+        if (node == null || node.supportsCollections()) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return server.offLoop(() -> server.node().admin().upgradeStatus(server.timeout()))
+                .thenCompose(status -> {
+                    if (status.activeVersion() >= COLLECTIONS_VERSION) {
+                        return node.size(HiddenKeys.SETTING).thenApply(ignored -> false);
+                    }
+                    versionLearned = true;
+                    return CompletableFuture.completedFuture(isBeforeUpgrade(status));
+                });
+    }
+
+    /**
+     * Runs a handler once this node has learned the cluster's version. Only calls on a node that has just started have
+     * to wait.
+     */
+    public void handleWhenVersionLearned(Call call, Handler handler) {
+        if (versionLearned || internals == null || internals.supportsCollections()) {
+            handler.handle(call);
+            return;
+        }
+        Futures.whenDone(whenActiveVersionKnown().thenRun(() -> handler.handle(call)), (done, failure) -> {
+            if (failure != null) {
+                call.fail(failure);
+            }
+        });
     }
 
     private static boolean isBeforeUpgrade(UpgradeStatus status) {
@@ -271,12 +317,11 @@ public final class CommandRunner {
             execution.commit();
             return reply;
         };
-        AsyncKeyValueStore limited = store.withTimeout(timeout);
         try {
-            return limited.transact(keys, body);
+            return store.withTimeout(timeout).transact(keys, body);
         } catch (UnsupportedOperationException notImplemented) {
             // An application's own store may have been written before the interface had asynchronous transactions.
-            return server.offLoop(() -> limited.blocking().transact(keys, body));
+            return fallback.run(keys, body, timeout);
         }
     }
 

@@ -76,13 +76,16 @@ public final class Failures {
             case INTEGER_OVERFLOW:
                 return Reply.error("ERR increment or decrement would overflow");
             case CROSS_SLOT:
-                return Reply.error("CROSSSLOT Keys in request don't hash to the same slot");
+                return Reply.error(CROSS_SLOT);
             case INVALID_ARGUMENT:
             case UNSUPPORTED:
             default:
                 return Reply.error("ERR " + CommandRunner.messageOf(invalid));
         }
     }
+
+    /** The error for a command whose keys must be in one slot but are not. */
+    static final String CROSS_SLOT = "CROSSSLOT Keys in request don't hash to the same slot";
 
     /** The error for a command on a key that holds another type of value than the command expects. */
     public static final String WRONG_TYPE = "WRONGTYPE Operation against a key holding the wrong kind of value";

@@ -126,6 +126,10 @@ final class KeyCommands {
             call.reply(call.store().delete(call.key(1)), existed -> Reply.integer(existed));
             return;
         }
+        call.runner().handleWhenVersionLearned(call, KeyCommands::deleteSeveral);
+    }
+
+    private static void deleteSeveral(Call call) {
         Set<Bytes> keys = new LinkedHashSet<>();
         for (int i = 1; i < call.size(); i++) {
             keys.add(call.key(i));
@@ -155,7 +159,15 @@ final class KeyCommands {
 
     /** Replies with the number of given keys that exist. A key that is given twice is counted twice. */
     private void countExisting(Call call) {
-        if (call.size() > 2 && fitsTransaction(call)) {
+        if (call.size() == 2) {
+            call.reply(countExisting(call, 1, 0), Reply::integer);
+        } else {
+            call.runner().handleWhenVersionLearned(call, this::countSeveral);
+        }
+    }
+
+    private void countSeveral(Call call) {
+        if (fitsTransaction(call)) {
             call.runAtLeader(); // Separate reads would see the keys at different moments.
         } else {
             call.reply(countExisting(call, 1, 0), Reply::integer);

@@ -23,6 +23,9 @@ final class ScanCommands {
     /** The maximum number of keys that the store returns in one page. */
     private static final int PAGE = 10_000;
 
+    /** The number of keys that a flush deletes at a time. Even keys of the maximum length then fit one request. */
+    private static final int KEYS_PER_DELETE = 200;
+
     private static final int DEFAULT_COUNT = 10;
 
     /** The maximum number of keys whose types one {@code SCAN} command asks for at the same time. */
@@ -96,13 +99,20 @@ final class ScanCommands {
             throw CommandException.syntax();
         }
         // From cluster version 3 on, a flush must spare work queues and scripts, so the version must be known first.
-        call.reply(call.runner().whenVersionKnown().thenCompose(ready -> clear(call, all)), done -> Replies.OK);
+        call.reply(
+                call.runner()
+                        .whenActiveVersionKnown()
+                        .thenCompose(beforeUpgrade -> beforeUpgrade
+                                ? call.store().clear().thenApply(done -> true)
+                                : clear(call, all).thenApply(done -> true)),
+                done -> Replies.OK);
     }
 
     /** Clears databases one by one. The store's {@code clear()} would also remove the scripts and the settings. */
     private static CompletableFuture<?> clear(Call call, boolean all) {
         if (!call.runner().supportsCollections() && (all || call.database() == 0)) {
-            return call.store().clear();
+            // Version 3 may be activated at any moment, or may be active behind an application's wrapper of the node.
+            return deleteScanned(call, ScanCursor.START);
         }
         NodeInternals internals = internals(call);
         if (!all) {
@@ -116,6 +126,17 @@ final class ScanCommands {
                 }
             }
             return CompletableFuture.allOf(cleared.toArray(CompletableFuture<?>[]::new));
+        });
+    }
+
+    /** Deletes the keys of database 0 page by page. A scan never returns the keys of other databases or of queues. */
+    private static CompletableFuture<Boolean> deleteScanned(Call call, ScanCursor cursor) {
+        return call.store().scan(cursor, KEYS_PER_DELETE).thenCompose(page -> {
+            CompletableFuture<Long> deleted = page.keys().isEmpty()
+                    ? CompletableFuture.completedFuture(0L)
+                    : call.store().deleteAll(page.keys());
+            return deleted.thenCompose(count ->
+                    page.next().isStart() ? CompletableFuture.completedFuture(true) : deleteScanned(call, page.next()));
         });
     }
 
@@ -184,7 +205,7 @@ final class ScanCommands {
         // Keys can have other types than string only from cluster version 3 on.
         CompletableFuture<?> versionKnown = type == null
                 ? CompletableFuture.completedFuture(null)
-                : call.runner().whenVersionKnown();
+                : call.runner().whenActiveVersionKnown();
         call.reply(pages(call, cursor.get(), pattern, keys, count, maxPages)
                 .thenCombine(versionKnown, (next, known) -> next)
                 .thenCompose(next -> ofType(call, keys, wanted)

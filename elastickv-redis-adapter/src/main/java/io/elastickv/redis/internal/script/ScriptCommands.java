@@ -50,11 +50,11 @@ public final class ScriptCommands {
         sub(script, "exists", -3, "noscript", "Reports which scripts exist.", "sha1 [sha1 ...]")
                 .tips("request_policy:all_shards response_policy:agg_logical_and")
                 .alone()
-                .does(this::exists);
+                .does(call -> call.runner().handleWhenVersionLearned(call, this::exists));
         sub(script, "flush", -2, "noscript", "Deletes all scripts.", "[ASYNC|SYNC]")
                 .tips("request_policy:all_nodes response_policy:all_succeeded")
                 .alone()
-                .does(this::flush);
+                .does(call -> call.runner().handleWhenVersionLearned(call, this::flush));
         sub(script, "kill", 2, "noscript allow_busy", "Fails: a script ends by itself at the time limit.", "")
                 .tips("request_policy:all_shards response_policy:one_succeeded")
                 .does(call -> call.reply(Reply.error("NOTBUSY No scripts in execution right now.")));
