@@ -23,6 +23,8 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -117,6 +119,43 @@ class QueueIT extends ServicesFixture {
         assertThat(next(queue).reject(HOUR)).isTrue();
         assertThat(queue.receive(Duration.ofMillis(20))).isEmpty();
         assertThat(queue.counts()).isEqualTo(new Counts(0, 2, 0, 0));
+    }
+
+    @Test
+    void aTimerThatWasAddedAfterTheLastReadOfTheTimersStillOvertakesNewMessages() {
+        DistributedQueue<String> queue = queue(client, "overtaking");
+        List.of("a", "b", "c").forEach(queue::enqueue);
+        // The first receive finds no timers, and lets the following receives skip the timers.
+        assertThat(next(queue).reject(Duration.ZERO)).isTrue();
+        assertThat(values(queue.receive(2, PATIENCE))).containsExactly("a", "b");
+
+        queue.enqueue("delayed", MOMENT);
+        await().atMost(PATIENCE).until(() -> queue.counts().delayed() == 0);
+        assertThat(values(queue.receive(2, PATIENCE))).containsExactly("delayed", "c");
+    }
+
+    @Test
+    void aStuckCallbackExecutorDoesNotHoldUpBlockingOperations() {
+        ExecutorService single = Executors.newSingleThreadExecutor();
+        CompletableFuture<Boolean> released = new CompletableFuture<>();
+        try (ElastickvNode caller =
+                cluster.clientBuilder("stuck").callbackExecutor(single).start()) {
+            awaitThirdVersion(caller);
+            DistributedQueue<String> queue = queue(caller, "stuck");
+            single.execute(released::join);
+            try {
+                List<CompletableFuture<Long>> enqueued =
+                        Stream.of("a", "b", "c", "d").map(queue::enqueueAsync).toList();
+                // The node now expects further operations from the callbacks of the enqueues, which cannot run.
+                await().atMost(PATIENCE).until(() -> queue.counts().ready() == 4);
+                assertThat(next(queue).acknowledge()).isTrue();
+                assertThat(enqueued).noneMatch(CompletableFuture::isDone);
+            } finally {
+                released.complete(true);
+            }
+        } finally {
+            single.shutdown();
+        }
     }
 
     @Test

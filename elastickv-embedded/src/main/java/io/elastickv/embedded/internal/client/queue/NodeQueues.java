@@ -43,6 +43,7 @@ public final class NodeQueues {
     final Store direct;
 
     final NodeInternals internals;
+    final Executor callbacks;
     final Executor decoding;
     final Executor handlers;
 
@@ -61,6 +62,7 @@ public final class NodeQueues {
         this.direct = store.direct().patient();
         this.functions = functions;
         this.internals = new StoreInternals(direct, functions);
+        this.callbacks = store::callback;
         this.decoding = decoding;
         this.handlers = handlers;
         functions.registerTransaction(FUNCTION, (transaction, keys, argument) -> {
@@ -114,7 +116,7 @@ public final class NodeQueues {
         }
         long bytes = (long) ENQUEUE_OVERHEAD_BYTES + enqueue.message().length();
         pendingBytes.addAndGet(bytes);
-        PendingOperation<Enqueue, Long> pending = pending(enqueue);
+        PendingOperation<Enqueue, Long> pending = pending(enqueue, blocking);
         add(keys, calls -> calls.addEnqueue(pending)).advance();
         CompletableFuture<Long> released =
                 pending.result().whenComplete((id, failure) -> pendingBytes.addAndGet(-bytes));
@@ -122,15 +124,17 @@ public final class NodeQueues {
         return released.copy();
     }
 
-    CompletableFuture<Boolean> settle(QueueKeys keys, Action action, Receipt receipt, long millis) {
-        PendingOperation<Settlement, Boolean> pending = pending(new Settlement(action, receipt, millis));
+    /** @param blocking whether a thread waits for the result */
+    CompletableFuture<Boolean> settle(QueueKeys keys, Action action, Receipt receipt, long millis, boolean blocking) {
+        PendingOperation<Settlement, Boolean> pending = pending(new Settlement(action, receipt, millis), blocking);
         add(keys, calls -> calls.addSettlement(pending)).advance();
         return pending.result();
     }
 
     /** If the settlement fails, the message is delivered again after its visibility timeout. */
     void settleInBackground(QueueKeys keys, Action action, Receipt receipt, long millis) {
-        Futures.ignore(settle(keys, action, receipt, millis), "settling a message that no consumer has accepted");
+        Futures.ignore(
+                settle(keys, action, receipt, millis, false), "settling a message that no consumer has accepted");
     }
 
     void receive(QueueKeys keys, Waiter waiter) {
@@ -139,8 +143,8 @@ public final class NodeQueues {
         chosen.advance();
     }
 
-    private <O, R> PendingOperation<O, R> pending(O operation) {
-        return new PendingOperation<>(operation, store.deadlineNanos(), new CompletableFuture<>());
+    private <O, R> PendingOperation<O, R> pending(O operation, boolean blocking) {
+        return new PendingOperation<>(operation, store.deadlineNanos(), blocking, new CompletableFuture<>());
     }
 
     private QueueCalls add(QueueKeys keys, Predicate<QueueCalls> addition) {
@@ -169,6 +173,6 @@ public final class NodeQueues {
 
     /** Runs an operation, and returns a future that completes on the application's callback executor. */
     <R> CompletableFuture<R> async(Supplier<CompletableFuture<R>> operation) {
-        return Futures.guarded(operation).whenCompleteAsync((result, failure) -> {}, store::callback);
+        return Futures.guarded(operation).whenCompleteAsync((result, failure) -> {}, callbacks);
     }
 }

@@ -42,15 +42,6 @@ final class QueueCalls {
     /** A distant timer is checked again after this time, in case the leader's clock has been corrected. */
     private static final long MAX_SLEEP_MILLIS = 60_000;
 
-    /** The operations of one function call. */
-    private record Combined(
-            List<PendingOperation<Enqueue, Long>> enqueues,
-            List<PendingOperation<Settlement, Boolean>> settlements,
-            List<Waiter> waiters,
-            long lastArrival,
-            long beganNanos,
-            long deadlineNanos) {}
-
     private final NodeQueues node;
     private final Store store;
     private final QueueKeys keys;
@@ -145,7 +136,7 @@ final class QueueCalls {
     /** Starts the next call if one is needed and none is in flight. Retires this instance if it has no work left. */
     void advance() {
         List<CompletableFuture<?>> late = new ArrayList<>();
-        Combined call;
+        CombinedCall call;
         boolean idle;
         synchronized (this) {
             if (calling || retired || arrivals < awaitedArrivals) {
@@ -171,7 +162,7 @@ final class QueueCalls {
     }
 
     /** Collects the next call. Operations that are too close to their deadline are moved to {@code late} instead. */
-    private @Nullable Combined nextCall(List<CompletableFuture<?>> late) {
+    private @Nullable CombinedCall nextCall(List<CompletableFuture<?>> late) {
         long nowNanos = store.nanoTime();
         long timeoutNanos = store.timeout().toNanos();
         long deadlineNanos = nowNanos + timeoutNanos;
@@ -190,7 +181,7 @@ final class QueueCalls {
         // operation whose own deadline is much later is left for another call, because this call could otherwise make
         // the operation time out far too early.
         long latestNanos = deadlineNanos + timeoutNanos / 4;
-        Combined call = new Combined(
+        CombinedCall call = new CombinedCall(
                 skipEnqueues
                         ? List.of()
                         : take(
@@ -221,34 +212,30 @@ final class QueueCalls {
         return taken;
     }
 
-    private void send(Combined call) {
-        QueueRequest request = new QueueRequest(
-                call.enqueues.stream().map(PendingOperation::operation).toList(),
-                call.settlements.stream().map(PendingOperation::operation).toList(),
-                call.waiters.stream().map(waiter -> waiter.demand).toList());
+    private void send(CombinedCall call) {
         Futures.consume(
-                node.call(keys, request, call.deadlineNanos),
+                node.call(keys, call.request(), call.deadlineNanos()),
                 answer -> answered(call, answer),
                 failure -> failed(call, failure));
     }
 
-    private void answered(Combined call, QueueAnswer answer) {
+    private void answered(CombinedCall call, QueueAnswer answer) {
         synchronized (this) {
             lastFailure = null;
             awaitedArrivals = arrivals
-                    + call.enqueues.size()
-                    + call.settlements.size()
+                    + call.enqueues().size()
+                    + call.settlements().size()
                     + answer.deliveries().size();
         }
-        for (int i = 0; i < call.enqueues.size(); i++) {
-            call.enqueues.get(i).result().complete(answer.ids().get(i));
+        for (int i = 0; i < call.enqueues().size(); i++) {
+            call.enqueues().get(i).result().complete(answer.ids().get(i));
         }
-        for (int i = 0; i < call.settlements.size(); i++) {
-            call.settlements.get(i).result().complete(answer.settled().get(i));
+        for (int i = 0; i < call.settlements().size(); i++) {
+            call.settlements().get(i).result().complete(answer.settled().get(i));
         }
         List<Receipt> receipts =
                 answer.deliveries().stream().flatMap(List::stream).toList();
-        long visibilityMillis = call.waiters.stream()
+        long visibilityMillis = call.waiters().stream()
                 .mapToLong(waiter -> waiter.demand.visibilityMillis())
                 .min()
                 .orElse(0);
@@ -257,18 +244,18 @@ final class QueueCalls {
                         store,
                         keys,
                         receipts.stream().map(Receipt::id).toList(),
-                        call.beganNanos + TimeUnit.MILLISECONDS.toNanos(visibilityMillis))),
+                        call.beganNanos() + TimeUnit.MILLISECONDS.toNanos(visibilityMillis))),
                 messages -> {
                     for (int i = 0; i < answer.deliveries().size(); i++) {
-                        handOver(call.waiters.get(i), answer.deliveries().get(i), messages);
+                        handOver(call.waiters().get(i), answer.deliveries().get(i), messages);
                     }
                     continueWaiting(call, answer.empty());
-                    endCall(call);
+                    endCall(call, !call.wakesThreads(answer));
                 },
                 failure -> {
                     receipts.forEach(receipt -> node.settleInBackground(keys, Action.RETURN, receipt, 0));
                     pauseWaiters(failure);
-                    endCall(call);
+                    endCall(call, false);
                 });
     }
 
@@ -289,7 +276,7 @@ final class QueueCalls {
     }
 
     /** Decides when the next call for the remaining waiters is made. */
-    private void continueWaiting(Combined call, QueueAnswer.@Nullable Empty empty) {
+    private void continueWaiting(CombinedCall call, QueueAnswer.@Nullable Empty empty) {
         List<Waiter> overdue = new ArrayList<>();
         boolean sleep;
         synchronized (this) {
@@ -297,7 +284,7 @@ final class QueueCalls {
             mayHaveMessages |= empty == null || !enqueues.isEmpty() || !settlements.isEmpty();
             for (Iterator<Waiter> each = unchecked.iterator(); empty != null && each.hasNext(); ) {
                 Waiter waiter = each.next();
-                if (waiter.arrival > call.lastArrival) {
+                if (waiter.arrival > call.lastArrival()) {
                     break;
                 }
                 each.remove();
@@ -339,22 +326,22 @@ final class QueueCalls {
         advance();
     }
 
-    private void failed(Combined call, Throwable failure) {
-        call.enqueues.forEach(enqueue -> enqueue.result().completeExceptionally(failure));
-        if (failure instanceof OverloadedException && !call.enqueues.isEmpty()) {
+    private void failed(CombinedCall call, Throwable failure) {
+        call.enqueues().forEach(enqueue -> enqueue.result().completeExceptionally(failure));
+        if (failure instanceof OverloadedException && !call.enqueues().isEmpty()) {
             // A full node refuses new messages but accepts the other operations, so repeat those operations alone.
             synchronized (this) {
-                for (int i = call.settlements.size() - 1; i >= 0; i--) {
-                    settlements.addFirst(call.settlements.get(i));
+                for (int i = call.settlements().size() - 1; i >= 0; i--) {
+                    settlements.addFirst(call.settlements().get(i));
                 }
                 skipEnqueues = !settlements.isEmpty() || !waiters.isEmpty();
                 mayHaveMessages = true;
             }
         } else {
-            call.settlements.forEach(settlement -> settlement.result().completeExceptionally(failure));
+            call.settlements().forEach(settlement -> settlement.result().completeExceptionally(failure));
             pauseWaiters(failure);
         }
-        endCall(call);
+        endCall(call, false);
     }
 
     /** Fails the waiters that cannot wait for another call, and schedules that call for the other waiters. */
@@ -375,14 +362,23 @@ final class QueueCalls {
         }
     }
 
-    private void endCall(Combined call) {
+    /**
+     * Starts the next call, after a short wait for the next operations of the callers that have just been answered.
+     *
+     * @param onlyCallbacks whether all answered callers continue in callbacks. Once those callbacks have run, the
+     *     callers have had their chance to submit operations, and a longer wait would only leave the queue idle.
+     */
+    private void endCall(CombinedCall call, boolean onlyCallbacks) {
         long awaited;
         synchronized (this) {
             awaited = arrivals < awaitedArrivals ? awaitedArrivals : 0;
         }
         if (awaited != 0) {
-            long pauseNanos = Math.min(MAX_GATHERING_NANOS, (store.nanoTime() - call.beganNanos) / 2);
+            long pauseNanos = Math.min(MAX_GATHERING_NANOS, (store.nanoTime() - call.beganNanos()) / 2);
             stopGathering = store.after(pauseNanos, () -> endGathering(awaited));
+            if (onlyCallbacks) {
+                node.store.callback(() -> endGathering(awaited));
+            }
         }
         synchronized (this) {
             calling = false;

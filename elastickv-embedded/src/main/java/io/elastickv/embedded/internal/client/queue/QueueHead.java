@@ -25,6 +25,12 @@ final class QueueHead {
     /** The number of due timers that have been delivered in a row while new messages were waiting. */
     int overtakings;
 
+    /**
+     * No message can be received through a timer before this time, so an earlier receive need not read the timers. The
+     * earliest timer may be much later than this time.
+     */
+    long nothingDueBeforeMillis;
+
     private QueueHead() {}
 
     /**
@@ -47,6 +53,7 @@ final class QueueHead {
             head.nextDelayedId = in.getLong();
             head.lastLargeId = in.getLong();
             head.overtakings = in.getVarint(Integer.MAX_VALUE);
+            head.nothingDueBeforeMillis = in.getVarint();
             return head;
         });
     }
@@ -57,7 +64,8 @@ final class QueueHead {
                 .putLong(nextId)
                 .putLong(nextDelayedId)
                 .putLong(lastLargeId)
-                .putVarint(overtakings)));
+                .putVarint(overtakings)
+                .putVarint(nothingDueBeforeMillis)));
     }
 
     boolean hasNewMessages() {

@@ -56,7 +56,7 @@ final class Receive<T, R> {
     }
 
     private void startWaiting() {
-        Waiter next = new Waiter(demand, deadlineNanos);
+        Waiter next = new Waiter(demand, deadlineNanos, !executor.equals(queue.node.callbacks));
         waiter = next;
         if (result.isDone()) {
             return;

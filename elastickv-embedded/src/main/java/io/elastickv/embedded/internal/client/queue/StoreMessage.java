@@ -61,7 +61,7 @@ final class StoreMessage<T> implements TransactionalQueue.Message<T> {
 
     /** Returns a future that completes on any thread. */
     CompletableFuture<Boolean> settle(Action action, long millis) {
-        return queue.node.settle(queue.keys, action, receipt, millis);
+        return queue.node.settle(queue.keys, action, receipt, millis, false);
     }
 
     /** Rejects the message with the queue's retry delay. The future completes on any thread. */
@@ -70,7 +70,7 @@ final class StoreMessage<T> implements TransactionalQueue.Message<T> {
     }
 
     private boolean await(Action action, long millis) {
-        return queue.node.store.await(true, here -> settle(action, millis));
+        return queue.node.store.await(true, here -> queue.node.settle(queue.keys, action, receipt, millis, true));
     }
 
     @Override

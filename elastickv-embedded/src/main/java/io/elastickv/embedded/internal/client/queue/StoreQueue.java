@@ -178,15 +178,15 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
 
     @Override
     public CompletableFuture<Optional<QueueMessage<T>>> receiveAsync(Duration timeout) {
-        return Futures.guarded(() -> newReceive(
-                        1, timeout, store::callback, all -> all.stream().findFirst())
-                .start());
+        return Futures.guarded(
+                () -> newReceive(1, timeout, node.callbacks, all -> all.stream().findFirst())
+                        .start());
     }
 
     @Override
     public CompletableFuture<List<QueueMessage<T>>> receiveAsync(int maxMessages, Duration timeout) {
         return Futures.guarded(() ->
-                newReceive(maxMessages, timeout, store::callback, all -> all).start());
+                newReceive(maxMessages, timeout, node.callbacks, all -> all).start());
     }
 
     @Override
@@ -254,7 +254,8 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
                 page.add(timers.next().getValue().receipt());
             }
             List<Boolean> results = store.await(
-                    true, here -> Futures.all(page.stream().map(receipt -> node.settle(keys, action, receipt, 0))));
+                    true,
+                    here -> Futures.all(page.stream().map(receipt -> node.settle(keys, action, receipt, 0, true))));
             settled += results.stream().filter(result -> result).count();
         }
         return settled;

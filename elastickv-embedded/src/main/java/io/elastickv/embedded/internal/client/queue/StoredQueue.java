@@ -19,6 +19,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +49,12 @@ final class StoredQueue {
 
     /** The time of a returned message's timer, which puts the message ahead of all others. */
     private static final long AT_ONCE = 0;
+
+    /**
+     * A queue reads its timers again after at most this time. The limit matters if an import has written timers,
+     * because an import does not update {@link QueueHead#nothingDueBeforeMillis}.
+     */
+    private static final long MAX_MILLIS_WITHOUT_TIMER_READS = 1_000;
 
     private final Store store;
     private final Transaction transaction;
@@ -168,10 +175,19 @@ final class StoredQueue {
     }
 
     private Deque<MessageTimer> dueTimers(int limit) {
+        QueueHead counters = readHead();
+        if (counters != null && now() < counters.nothingDueBeforeMillis) {
+            return new ArrayDeque<>();
+        }
         Bytes end = QueueKeys.endOfDue(now());
         List<MessageTimer> due = new ArrayList<>();
         for (Index index : List.of(Index.SCHEDULED, Index.RECEIVED)) {
             transaction.list(keys.timers(store, index).before(end), limit).forEach(entry -> due.add(entry.getValue()));
+        }
+        // Update the head only if a delivery rewrites the head anyway, because each write wakes the waiting consumers.
+        if (due.isEmpty() && counters != null && counters.hasNewMessages()) {
+            changeHead().nothingDueBeforeMillis = Math.min(
+                    now() + MAX_MILLIS_WITHOUT_TIMER_READS, earliestDueMillis().orElse(Long.MAX_VALUE));
         }
         due.sort(Comparator.comparingLong(MessageTimer::dueMillis).thenComparingLong(MessageTimer::id));
         return new ArrayDeque<>(due);
@@ -224,12 +240,17 @@ final class StoredQueue {
         return timer.receipt();
     }
 
-    private QueueAnswer.Empty describeEmptyQueue() {
-        long dueInMillis = Stream.of(Index.SCHEDULED, Index.RECEIVED)
+    /** Returns the earliest time at which a timer makes a message available. */
+    private OptionalLong earliestDueMillis() {
+        return Stream.of(Index.SCHEDULED, Index.RECEIVED)
                 .flatMap(index -> transaction.first(keys.timers(store, index)).stream())
-                .mapToLong(entry -> Math.max(1, entry.getValue().dueMillis() - now()))
-                .min()
-                .orElse(0);
+                .mapToLong(entry -> entry.getValue().dueMillis())
+                .min();
+    }
+
+    private QueueAnswer.Empty describeEmptyQueue() {
+        OptionalLong dueMillis = earliestDueMillis();
+        long dueInMillis = dueMillis.isEmpty() ? 0 : Math.max(1, dueMillis.getAsLong() - now());
         return new QueueAnswer.Empty(
                 transaction.metadata(keys.head).map(KeyInfo::version).orElse(0L), dueInMillis);
     }
@@ -257,6 +278,10 @@ final class StoredQueue {
     }
 
     private void put(MessageTimer timer) {
+        QueueHead counters = timer.index() == Index.LAST_DELIVERY ? null : readHead();
+        if (counters != null && timer.dueMillis() < counters.nothingDueBeforeMillis) {
+            changeHead().nothingDueBeforeMillis = timer.dueMillis();
+        }
         transaction.put(keys.timer(timer.index(), timer.dueMillis(), timer.id()), timer.encode());
         if (timer.extended()) {
             byte[] time =

@@ -12,14 +12,18 @@ final class Waiter {
     final Demand demand;
     final long deadlineNanos;
 
+    /** Whether the messages go to a blocked thread or to a listener's handler, and not to a callback. */
+    final boolean blocking;
+
     /** The position in the order in which the queue's operations have arrived. */
     long arrival;
 
     /** Whether the timeout has passed, and the consumer only waits for its first check of the queue. */
     boolean overdue;
 
-    Waiter(Demand demand, long deadlineNanos) {
+    Waiter(Demand demand, long deadlineNanos, boolean blocking) {
         this.demand = demand;
         this.deadlineNanos = deadlineNanos;
+        this.blocking = blocking;
     }
 }

@@ -64,8 +64,10 @@ class QueueFormatTest {
 
     @Test
     void valuesHaveTheDocumentedLayout() {
-        String head = "01" + "0000000000000004".repeat(2) + "0000000000000005" + "0000000000000000" + "00";
-        assertThat(hex(QueueHead.create(16).encode())).isEqualTo(head);
+        String head = "01" + "0000000000000004".repeat(2) + "0000000000000005" + "0000000000000000" + "0009";
+        QueueHead counters = QueueHead.create(16);
+        counters.nothingDueBeforeMillis = 9;
+        assertThat(hex(counters.encode())).isEqualTo(head);
         assertThat(hex(QueueHead.decode(Bytes.copyOf(HEX.parseHex(head))).encode()))
                 .isEqualTo(head);
         assertThat(hex(TIMER.encode())).isEqualTo("01" + "0000000000000003" + "040501");
