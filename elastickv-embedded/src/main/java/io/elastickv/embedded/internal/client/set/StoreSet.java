@@ -1,8 +1,6 @@
 package io.elastickv.embedded.internal.client.set;
 
-import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedSet;
-import io.elastickv.api.Expiry;
 import io.elastickv.api.Transaction;
 import io.elastickv.embedded.internal.client.set.SetRequest.Operation;
 import io.elastickv.embedded.internal.client.set.SetTarget.Call;
@@ -14,11 +12,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link DistributedSet} and its asynchronous view. Immutable. */
-final class StoreSet<E> implements DistributedSet<E> {
-    private final SetTarget<E> target;
+final class StoreSet<E> extends AbstractStoreSet<E> implements DistributedSet<E> {
 
     StoreSet(SetTarget<E> target) {
-        this.target = target;
+        super(target);
     }
 
     private Call<Integer> adding(Collection<? extends E> members) {
@@ -29,16 +26,6 @@ final class StoreSet<E> implements DistributedSet<E> {
         return new Call<>(
                 target.request(Operation.POP),
                 reply -> reply.members().stream().findFirst().map(target::decode));
-    }
-
-    @Override
-    public String name() {
-        return target.name();
-    }
-
-    @Override
-    public Bytes storeKey() {
-        return target.key();
     }
 
     @Override
@@ -62,31 +49,6 @@ final class StoreSet<E> implements DistributedSet<E> {
     }
 
     @Override
-    public boolean remove(E member) {
-        return target.run(target.onOne(Operation.REMOVE, member, 0));
-    }
-
-    @Override
-    public int removeAll(Collection<? extends E> members) {
-        return target.run(target.removeAll(members));
-    }
-
-    @Override
-    public long size() {
-        return target.run(target.size());
-    }
-
-    @Override
-    public void clear() {
-        target.run(target.clear());
-    }
-
-    @Override
-    public boolean expire(Expiry expiry) {
-        return target.run(target.expire(expiry));
-    }
-
-    @Override
     public Iterator<E> iterator() {
         return new MemberPages<>(target, target::decode);
     }
@@ -102,12 +64,7 @@ final class StoreSet<E> implements DistributedSet<E> {
         return new AsyncView();
     }
 
-    @Override
-    public String toString() {
-        return target.toString();
-    }
-
-    private final class AsyncView implements Async<E> {
+    private final class AsyncView extends AbstractAsyncView implements Async<E> {
         @Override
         public CompletableFuture<Boolean> add(E member) {
             return target.start(() -> target.onOne(Operation.ADD, member, 0));
@@ -126,31 +83,6 @@ final class StoreSet<E> implements DistributedSet<E> {
         @Override
         public CompletableFuture<Optional<E>> pop() {
             return target.start(() -> popping());
-        }
-
-        @Override
-        public CompletableFuture<Boolean> remove(E member) {
-            return target.start(() -> target.onOne(Operation.REMOVE, member, 0));
-        }
-
-        @Override
-        public CompletableFuture<Integer> removeAll(Collection<? extends E> members) {
-            return target.start(() -> target.removeAll(members));
-        }
-
-        @Override
-        public CompletableFuture<Long> size() {
-            return target.start(target::size);
-        }
-
-        @Override
-        public CompletableFuture<@Nullable Void> clear() {
-            return target.start(target::clear).thenAccept(existed -> {});
-        }
-
-        @Override
-        public CompletableFuture<Boolean> expire(Expiry expiry) {
-            return target.start(() -> target.expire(expiry));
         }
 
         @Override

@@ -2,12 +2,10 @@ package io.elastickv.embedded.internal.client.set;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedSortedSet;
-import io.elastickv.api.Expiry;
 import io.elastickv.api.Transaction;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.set.SetRequest.Operation;
 import io.elastickv.embedded.internal.client.set.SetTarget.Call;
-import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -19,11 +17,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link DistributedSortedSet} and its asynchronous view. Immutable. */
-final class StoreSortedSet<E> implements DistributedSortedSet<E> {
-    private final SetTarget<E> target;
+final class StoreSortedSet<E> extends AbstractStoreSet<E> implements DistributedSortedSet<E> {
 
     StoreSortedSet(SetTarget<E> target) {
-        this.target = target;
+        super(target);
     }
 
     private Scored<E> decode(Member member) {
@@ -80,16 +77,6 @@ final class StoreSortedSet<E> implements DistributedSortedSet<E> {
     private Call<Optional<Scored<E>>> popping(Operation operation) {
         return new Call<>(
                 target.request(operation), reply -> decodeAll(reply).stream().findFirst());
-    }
-
-    @Override
-    public String name() {
-        return target.name();
-    }
-
-    @Override
-    public Bytes storeKey() {
-        return target.key();
     }
 
     @Override
@@ -158,31 +145,6 @@ final class StoreSortedSet<E> implements DistributedSortedSet<E> {
     }
 
     @Override
-    public boolean remove(E member) {
-        return target.run(target.onOne(Operation.REMOVE, member, 0));
-    }
-
-    @Override
-    public int removeAll(Collection<? extends E> members) {
-        return target.run(target.removeAll(members));
-    }
-
-    @Override
-    public long size() {
-        return target.run(target.size());
-    }
-
-    @Override
-    public void clear() {
-        target.run(target.clear());
-    }
-
-    @Override
-    public boolean expire(Expiry expiry) {
-        return target.run(target.expire(expiry));
-    }
-
-    @Override
     public Iterator<Scored<E>> iterator() {
         return new MemberPages<>(target, this::decode);
     }
@@ -198,12 +160,7 @@ final class StoreSortedSet<E> implements DistributedSortedSet<E> {
         return new AsyncView();
     }
 
-    @Override
-    public String toString() {
-        return target.toString();
-    }
-
-    private final class AsyncView implements Async<E> {
+    private final class AsyncView extends AbstractAsyncView implements Async<E> {
         @Override
         public CompletableFuture<Boolean> add(E member, double score) {
             return target.start(() -> target.onOne(Operation.ADD, member, score));
@@ -267,31 +224,6 @@ final class StoreSortedSet<E> implements DistributedSortedSet<E> {
         @Override
         public CompletableFuture<Optional<Scored<E>>> popHighest() {
             return target.start(() -> popping(Operation.POP_HIGHEST));
-        }
-
-        @Override
-        public CompletableFuture<Boolean> remove(E member) {
-            return target.start(() -> target.onOne(Operation.REMOVE, member, 0));
-        }
-
-        @Override
-        public CompletableFuture<Integer> removeAll(Collection<? extends E> members) {
-            return target.start(() -> target.removeAll(members));
-        }
-
-        @Override
-        public CompletableFuture<Long> size() {
-            return target.start(target::size);
-        }
-
-        @Override
-        public CompletableFuture<@Nullable Void> clear() {
-            return target.start(target::clear).thenAccept(existed -> {});
-        }
-
-        @Override
-        public CompletableFuture<Boolean> expire(Expiry expiry) {
-            return target.start(() -> target.expire(expiry));
         }
 
         @Override
