@@ -53,6 +53,21 @@ class RedisOnFirstVersionIT extends RedisCommandsContract {
     }
 
     @Test
+    void commandsOnSeveralSlotsAndFlushesWork() throws IOException {
+        try (RedisAdapter adapter = RedisAdapter.builder(node())
+                        .bind("127.0.0.1", 0)
+                        .timeout(SharedNode.TIMEOUT)
+                        .start();
+                RawClient client = new RawClient(adapter.address())) {
+            assertThat(client.inline("MSET p 1 q 2 r 3")).isEqualTo("+OK\r\n");
+            assertThat(client.inline("DEL p q")).isEqualTo(":2\r\n");
+            assertThat(client.inline("EXISTS p q r")).isEqualTo(":1\r\n");
+            assertThat(client.inline("FLUSHALL")).isEqualTo("+OK\r\n");
+            assertThat(client.inline("DBSIZE")).isEqualTo(":0\r\n");
+        }
+    }
+
+    @Test
     void otherDatabasesNeedTheUpgrade() throws IOException {
         try (RedisAdapter adapter = RedisAdapter.builder(node())
                         .bind("127.0.0.1", 0)
