@@ -1,9 +1,11 @@
 package io.elastickv.micrometer;
 
+import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.CollectionInfo;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NodeStatistics;
+import io.elastickv.api.internal.CollectionSampler;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.time.Duration;
@@ -66,7 +68,10 @@ final class CollectionMeters implements NodeStatistics.Listener {
     /** Returns an empty list after a failure, because a missing meter is less misleading than an outdated size. */
     private List<CollectionInfo> query() {
         try {
-            return node.admin().collections(MAX_NAMES_PER_KIND, QUERY_TIMEOUT);
+            ClusterAdmin admin = node.admin();
+            return admin instanceof CollectionSampler sampler
+                    ? sampler.sampleCollections(MAX_NAMES_PER_KIND, QUERY_TIMEOUT)
+                    : admin.collections(MAX_NAMES_PER_KIND, QUERY_TIMEOUT);
         } catch (ElastickvException | UnsupportedOperationException | IllegalStateException e) {
             LOG.log(System.Logger.Level.DEBUG, "the sizes of the collections are not available", e);
             return List.of();

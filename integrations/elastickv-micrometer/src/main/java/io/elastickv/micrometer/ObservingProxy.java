@@ -5,6 +5,7 @@ import io.elastickv.api.AsyncKeyRange;
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.AsyncSlotView;
 import io.elastickv.api.DistributedMap;
+import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.DistributedSet;
 import io.elastickv.api.DistributedSortedSet;
 import io.elastickv.api.ElastickvNode;
@@ -14,6 +15,7 @@ import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.NearCache;
 import io.elastickv.api.PartitionedMap;
 import io.elastickv.api.SlotView;
+import io.elastickv.api.Topic;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.Watch;
 import io.elastickv.api.internal.Wrapper;
@@ -63,6 +65,8 @@ record ObservingProxy(
             Map.entry(DistributedSet.Async.class, "set."),
             Map.entry(DistributedSortedSet.class, "sortedSet."),
             Map.entry(DistributedSortedSet.Async.class, "sortedSet."),
+            Map.entry(DistributedQueue.class, "queue."),
+            Map.entry(Topic.class, "topic."),
             Map.entry(Functions.class, "function."));
 
     /**
@@ -79,7 +83,8 @@ record ObservingProxy(
             Watch.class,
             NearCache.class);
 
-    private static final Set<String> LOCAL_METHODS = Set.of("name", "storeKey", "register", "registerTransaction");
+    private static final Set<String> LOCAL_METHODS =
+            Set.of("name", "storeKey", "register", "registerTransaction", "listen", "subscribe");
 
     /** Returns an observed view of a node or store, or the argument if it already reports to the registry. */
     static <T> T observe(Class<T> type, T target, ObservationRegistry registry) {
@@ -141,7 +146,9 @@ record ObservingProxy(
             throw e;
         }
         if (method.getReturnType() == CompletableFuture.class) {
-            return call.endWith((CompletableFuture<?>) result);
+            CompletableFuture<?> observed = call.endWith((CompletableFuture<?>) result);
+            // The caller needs a queue's original future, because cancelling that future ends a wait for messages.
+            return target instanceof DistributedQueue<?> ? result : observed;
         }
         call.end(null);
         return result;

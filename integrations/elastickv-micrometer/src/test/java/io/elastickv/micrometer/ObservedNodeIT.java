@@ -99,6 +99,23 @@ class ObservedNodeIT {
     }
 
     @Test
+    void callsOnQueuesAndTopicsAreCountedByOperation() {
+        var jobs = node.queue("jobs", Codecs.utf8()).withMaxDeliveries(3);
+        var news = node.topic("news", Codecs.utf8());
+        jobs.enqueue("first");
+        news.publish("hello");
+        store.transact(tx -> {
+            tx.publish(news, "again");
+            return tx.enqueue(jobs, "second");
+        });
+        assertThat(jobs.counts().ready()).isEqualTo(2);
+
+        assertThat(meters.find("elastickv.calls").timers())
+                .extracting(timer -> timer.getId().getTag("operation"))
+                .containsExactlyInAnyOrder("queue.enqueue", "topic.publish", "transact", "queue.counts");
+    }
+
+    @Test
     void callsOnSetsAreCountedByOperation() {
         var tags = node.set("tags", Codecs.utf8());
         var scores = node.sortedSet("scores", Codecs.utf8());

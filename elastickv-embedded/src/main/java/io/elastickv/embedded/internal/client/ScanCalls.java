@@ -54,6 +54,10 @@ public final class ScanCalls {
     }
 
     public static Call<ScanPage> scan(byte space, ScanCursor cursor, int limit) {
+        return scan(space, cursor, limit, ReadConsistency.linearizable());
+    }
+
+    public static Call<ScanPage> scan(byte space, ScanCursor cursor, int limit, ReadConsistency consistency) {
         if (limit < 1 || limit > MAX_SCAN_LIMIT) {
             throw ApiMapping.invalid(
                     Reason.INVALID_ARGUMENT, "scan limit = " + limit + ": must be within 1-" + MAX_SCAN_LIMIT);
@@ -74,7 +78,7 @@ public final class ScanCalls {
                 (requests, deadlineNanos, completion) -> requests.whenOpen(
                         deadlineNanos,
                         completion,
-                        () -> scanFrom(requests, space, from, limit, deadlineNanos, completion)));
+                        () -> scanFrom(requests, space, from, limit, consistency, deadlineNanos, completion)));
     }
 
     private static void scanFrom(
@@ -82,13 +86,14 @@ public final class ScanCalls {
             byte space,
             ScanPosition from,
             int limit,
+            ReadConsistency consistency,
             long deadlineNanos,
             Completion<ScanPage> completion) {
         // A position names a slot instead of a shard, so the position stays valid when the slot moves.
         requests.read(
                 from.slot(),
                 inSpace(space, new Query.Scan(from.toCursor(), limit)),
-                ReadConsistency.linearizable(),
+                consistency,
                 deadlineNanos,
                 ShardCalls.expecting(QueryResult.Page.class, new Completion<>() {
                     @Override
@@ -100,6 +105,7 @@ public final class ScanCalls {
                                     space,
                                     ScanPosition.ofCursor(page.nextCursor()),
                                     limit,
+                                    consistency,
                                     deadlineNanos,
                                     completion);
                             return;
@@ -231,6 +237,7 @@ public final class ScanCalls {
                     space,
                     start,
                     1,
+                    ReadConsistency.linearizable(),
                     deadlineNanos,
                     ShardCalls.mapped(page -> page.keys().stream().findFirst(), completion));
             return;

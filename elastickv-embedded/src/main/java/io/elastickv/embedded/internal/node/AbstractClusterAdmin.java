@@ -7,8 +7,10 @@ import io.elastickv.api.LockInfo;
 import io.elastickv.api.MapInfo;
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.NodeInfo;
+import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.WatchInfo;
+import io.elastickv.api.internal.CollectionSampler;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.client.coordination.LockAdmin;
@@ -25,7 +27,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /** Implements the parts of {@link ClusterAdmin} that do not depend on the replication engine. Thread-safe. */
-public abstract class AbstractClusterAdmin implements ClusterAdmin {
+public abstract class AbstractClusterAdmin implements ClusterAdmin, CollectionSampler {
 
     private final String self;
     private final Router router;
@@ -112,7 +114,12 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin {
 
     @Override
     public List<CollectionInfo> collections(int limitPerKind, Duration timeout) {
-        return inventory.collections(limitPerKind, timeout);
+        return inventory.collections(limitPerKind, ReadConsistency.linearizable(), timeout);
+    }
+
+    @Override
+    public List<CollectionInfo> sampleCollections(int limitPerKind, Duration timeout) {
+        return inventory.collections(limitPerKind, ReadConsistency.local(), timeout);
     }
 
     @Override

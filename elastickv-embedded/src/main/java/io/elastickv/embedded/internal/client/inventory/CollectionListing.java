@@ -7,6 +7,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.CollectionInfo;
 import io.elastickv.api.CollectionInfo.Kind;
 import io.elastickv.api.Condition;
+import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
 import io.elastickv.api.VersionedValue;
@@ -36,25 +37,31 @@ final class CollectionListing {
      * Returns the first collections of each kind, ordered by kind and name. Blocks until all shards have answered or
      * the deadline has passed.
      */
-    static List<CollectionInfo> read(Store store, int limitPerKind, long deadlineNanos) {
+    static List<CollectionInfo> read(Store store, int limitPerKind, ReadConsistency consistency, long deadlineNanos) {
         List<CollectionInfo> found = new ArrayList<>();
-        List<Bytes> entries = firstEntries(store, limitPerKind, deadlineNanos);
+        List<Bytes> entries = firstEntries(store, limitPerKind, consistency, deadlineNanos);
         for (int from = 0; from < entries.size(); from += PARALLEL_READS) {
             List<Bytes> page = entries.subList(from, Math.min(entries.size(), from + PARALLEL_READS));
             store.until(deadlineNanos)
-                    .await(false, here -> Futures.all(page.stream().map(entry -> describe(here, entry, deadlineNanos))))
+                    .await(
+                            false,
+                            here -> Futures.all(
+                                    page.stream().map(entry -> describe(here, entry, consistency, deadlineNanos))))
                     .forEach(described -> described.ifPresent(found::add));
         }
         return found;
     }
 
-    private static List<Bytes> firstEntries(Store store, int limitPerKind, long deadlineNanos) {
+    private static List<Bytes> firstEntries(
+            Store store, int limitPerKind, ReadConsistency consistency, long deadlineNanos) {
         Map<Kind, TreeMap<String, Bytes>> byKind = new TreeMap<>();
         ScanCursor cursor = ScanCursor.START;
         do {
             ScanCursor from = cursor;
             ScanPage page = store.until(deadlineNanos)
-                    .await(false, here -> here.future(ScanCalls.scan(HiddenKeys.DIRECTORY, from, SCAN_KEYS)));
+                    .await(
+                            false,
+                            here -> here.future(ScanCalls.scan(HiddenKeys.DIRECTORY, from, SCAN_KEYS, consistency)));
             for (Bytes entry : page.keys()) {
                 kindOf(entry).ifPresent(kind -> {
                     TreeMap<String, Bytes> byName = byKind.computeIfAbsent(kind, absent -> new TreeMap<>());
@@ -82,14 +89,15 @@ final class CollectionListing {
     }
 
     /** The result is empty if the collection no longer exists. */
-    private static CompletableFuture<Optional<CollectionInfo>> describe(Store store, Bytes entry, long deadlineNanos) {
-        return store.async().get(entry).thenCompose(listed -> {
+    private static CompletableFuture<Optional<CollectionInfo>> describe(
+            Store store, Bytes entry, ReadConsistency consistency, long deadlineNanos) {
+        return store.async().get(entry, consistency).thenCompose(listed -> {
             if (listed.isEmpty()) {
                 return completedFuture(Optional.empty());
             }
             Bytes headKey = listed.get().value();
             Store inTime = store.until(deadlineNanos);
-            return inTime.async().get(headKey).thenCompose(head -> measure(inTime, entry, headKey, head));
+            return inTime.async().get(headKey, consistency).thenCompose(head -> measure(inTime, entry, headKey, head));
         });
     }
 

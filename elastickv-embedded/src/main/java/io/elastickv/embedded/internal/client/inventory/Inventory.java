@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.CollectionInfo;
 import io.elastickv.api.MapInfo;
 import io.elastickv.api.MemoryInfo;
+import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.WatchInfo;
 import io.elastickv.embedded.internal.client.ApiMapping;
@@ -97,7 +98,7 @@ public final class Inventory {
     }
 
     /** Returns the first queues, sets, sorted sets and topics, ordered by kind and name. */
-    public List<CollectionInfo> collections(int limitPerKind, Duration timeout) {
+    public List<CollectionInfo> collections(int limitPerKind, ReadConsistency consistency, Duration timeout) {
         if (limitPerKind < 1) {
             throw ApiMapping.invalid("limitPerKind = " + limitPerKind + ": must be positive");
         }
@@ -106,7 +107,7 @@ public final class Inventory {
         limited.await(false, ThirdVersion::await);
         CompletableFuture<SortedMap<String, NodeReport>> asked =
                 nodeReports.collect(reachableNodes.get(), true, deadlineNanos);
-        List<CollectionInfo> stored = CollectionListing.read(limited, limitPerKind, deadlineNanos);
+        List<CollectionInfo> stored = CollectionListing.read(limited, limitPerKind, consistency, deadlineNanos);
         Map<String, Long> topics = new TreeMap<>();
         for (NodeReport report : limited.await(false, here -> asked).values()) {
             report.topics().forEach((topic, count) -> topics.merge(topic, (long) count, Long::sum));
