@@ -19,6 +19,8 @@ import io.elastickv.embedded.internal.client.map.MapServices;
 import io.elastickv.embedded.internal.client.map.SizeBounds;
 import io.elastickv.embedded.internal.client.map.StorePartitionedMap;
 import io.elastickv.embedded.internal.client.queue.NodeQueues;
+import io.elastickv.embedded.internal.client.set.Sets;
+import io.elastickv.embedded.internal.client.topic.NodeMessages;
 import io.elastickv.embedded.internal.client.txn.Coordinators;
 import io.elastickv.embedded.internal.client.txn.Resolver;
 import io.elastickv.embedded.internal.client.txn.Transactions;
@@ -29,6 +31,7 @@ import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -44,6 +47,8 @@ final class ClientLayer {
     final NodeInternals internals;
     final NodeCoordination coordination;
     final NodeQueues queues;
+    final Sets sets;
+    final NodeMessages messages;
 
     /** Whether the process has begun to close its services. */
     boolean closing;
@@ -85,6 +90,27 @@ final class ClientLayer {
         functions = nodeFunctions;
         queues = new NodeQueues(store, nodeFunctions, callbacks, callbacks);
         internals = new StoreInternals(store, nodeFunctions);
+        sets = new Sets(store, nodeFunctions);
+        messages = new NodeMessages(self, store, polls, new PeerRpc(), callbacks, callbacks);
+        messages.setReachableNodes(
+                () -> run.simulation.nodeNames.stream().filter(routing::reaches).toList());
+    }
+
+    private final class PeerRpc implements io.elastickv.embedded.internal.transport.Rpc {
+        @Override
+        public void register(int method, RpcHandler handler) {
+            routing.register(method, handler);
+        }
+
+        @Override
+        public void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
+            routing.call(peer, method, payload, timeoutNanos, callback);
+        }
+
+        @Override
+        public boolean reaches(String peer) {
+            return routing.reaches(peer);
+        }
     }
 
     private final class FunctionPeers implements NodeFunctions.Peers {

@@ -3,6 +3,8 @@ package io.elastickv.embedded.internal.simulation;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.HiddenKeys;
+import io.elastickv.api.internal.collection.Owner;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
@@ -13,6 +15,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,6 +88,16 @@ final class Leftovers {
                     }
                     return replica.endpoint.waitingRequests() > 0 ? "a waiting request" : null;
                 });
+    }
+
+    /** Describes a page or an owner record of any collection but the given one, or returns null if there is none. */
+    @Nullable
+    String ofCollectionsExcept(long liveId) {
+        return find(replica -> Stream.of(HiddenKeys.PAGE, HiddenKeys.OWNER)
+                        .flatMap(space -> entries(replica.machine, space).stream())
+                        .anyMatch(key -> Owner.idOf(UnsafeBytes.wrap(key)) != liveId)
+                ? "a page or the owner record of a deleted collection"
+                : null);
     }
 
     /** Returns the value of a key on the replica that has applied the most entries of the key's shard. */

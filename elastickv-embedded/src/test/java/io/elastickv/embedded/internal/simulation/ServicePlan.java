@@ -22,7 +22,9 @@ final class ServicePlan {
         ELECTIONS,
         EPHEMERAL_ENTRIES,
         WATCHES,
-        QUEUES
+        QUEUES,
+        TOPICS,
+        COLLECTIONS
     }
 
     final Set<Kind> workloads = EnumSet.noneOf(Kind.class);
@@ -63,8 +65,9 @@ final class ServicePlan {
         timeout = Duration.ofSeconds(random.nextBoolean() ? 3 : 10);
         lease = Duration.ofSeconds(1 + random.nextInt(3));
         burstCalls = 3 + random.nextInt(8);
-        // The queue function reads ranges, which blocks if the local replica cannot answer.
-        blockingBodies = random.nextInt(4) == 0 || workloads.contains(Kind.QUEUES);
+        // The functions of queues and sets read ranges or pages, which blocks if the local replica cannot answer.
+        blockingBodies =
+                random.nextInt(4) == 0 || workloads.contains(Kind.QUEUES) || workloads.contains(Kind.COLLECTIONS);
         slowBodies = random.nextInt(3) == 0;
         upgradeNanos =
                 random.nextInt(4) == 0 && mutation == Mutation.NONE ? 1 + random.nextLong(scenario.faultyNanos) : 0;

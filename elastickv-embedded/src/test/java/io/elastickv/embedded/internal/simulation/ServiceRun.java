@@ -63,6 +63,8 @@ final class ServiceRun {
                         case EPHEMERAL_ENTRIES -> new EphemeralWorkload(this, random.split());
                         case WATCHES -> new WatchWorkload(this, random.split());
                         case QUEUES -> new QueueWorkload(this, random.split());
+                        case TOPICS -> new TopicWorkload(this, random.split());
+                        case COLLECTIONS -> new CollectionWorkload(this, random.split());
                     });
         }
     }

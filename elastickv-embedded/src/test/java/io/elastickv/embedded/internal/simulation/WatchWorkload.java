@@ -140,7 +140,7 @@ final class WatchWorkload extends Workload {
         Bytes value = bytes(++lastValue);
         AsyncKeyValueStore store = client.store.async();
         if (shortHistory && client.isUpgraded() && random.nextInt(6) == 0) {
-            limitHistory(client, KeySlot.of(key));
+            limitHistory(run, random, client, KeySlot.of(key));
         }
         switch (random.nextInt(6)) {
             case 0 -> {
@@ -177,7 +177,7 @@ final class WatchWorkload extends Workload {
      * Shrinks a shard's watch history, as a node does when it is short of memory. Some subscribers then need changes
      * that the history no longer contains.
      */
-    private void limitHistory(ClientLayer client, int slot) {
+    static void limitHistory(ServiceRun run, SplittableRandom random, ClientLayer client, int slot) {
         Command limit = new LimitHistory(
                 slot,
                 client.process.node.name,
