@@ -124,6 +124,17 @@ public final class Keyspace {
         return unflushedBytes;
     }
 
+    /** Returns whether a key has been written or deleted since the last flush. A new expiry alone does not count. */
+    public boolean isChanged(Bytes key) {
+        State state = states.get(key);
+        return state != null && (state.replaced || (state.collection != null && state.collection.pages.changed));
+    }
+
+    /** Returns the keys for which {@link #isChanged} is true. */
+    public List<Bytes> changedKeys() {
+        return states.keySet().stream().filter(this::isChanged).toList();
+    }
+
     void countChange() {
         changeCount++;
     }

@@ -38,7 +38,7 @@ public final class Commands {
         ScriptCommands.define(table, server);
         FunctionCommands.define(table);
         new PubSubCommands(server).define(table);
-        new ScanCommands().define(table);
+        new ScanCommands().define(table, new ScriptScans(server));
         new ObjectCommands().define(table);
         MemoryCommands.define(table);
         new ServerCommands(server, table).define();

@@ -41,7 +41,33 @@ final class ScanCommands {
 
     private static final Pattern CURSOR = Pattern.compile("[+-]?[0-9]{1,40}");
 
-    void define(CommandTable table) {
+    /** The options {@code MATCH}, {@code COUNT} and {@code TYPE} of {@code SCAN}. */
+    record Options(
+            @Nullable Glob pattern, long count, @Nullable String type) {
+        static Options of(Arguments arguments) {
+            Glob pattern = null;
+            long count = DEFAULT_COUNT;
+            String type = null;
+            for (int i = 2; i < arguments.size(); i += 2) {
+                boolean more = i + 1 < arguments.size();
+                if (more && arguments.is(i, "count")) {
+                    count = arguments.integer(i + 1);
+                    if (count < 1) {
+                        throw CommandException.syntax();
+                    }
+                } else if (more && arguments.is(i, "match")) {
+                    pattern = Glob.of(arguments.raw(i + 1), false);
+                } else if (more && arguments.is(i, "type")) {
+                    type = Ascii.lower(arguments.raw(i + 1));
+                } else {
+                    throw CommandException.syntax();
+                }
+            }
+            return new Options(pattern, count, type);
+        }
+    }
+
+    void define(CommandTable table, ScriptScans scripts) {
         table.add("scan", -2)
                 .flags("readonly")
                 .categories("keyspace read")
@@ -50,6 +76,7 @@ final class ScanCommands {
                 .complexity("O(1) for every call. O(N) for a complete iteration, N being the number of keys.")
                 .doc("Returns a page of keys and the next cursor.", "cursor [MATCH pattern] [COUNT count] [TYPE type]")
                 .alone()
+                .inScripts(scripts::scan)
                 .does(this::scan);
         table.add("keys", 2)
                 .flags("readonly")
@@ -58,6 +85,7 @@ final class ScanCommands {
                 .complexity("O(N) with N being the number of keys in the database.")
                 .doc("Returns the keys that a pattern matches.", "pattern")
                 .alone()
+                .inScripts(scripts::keys)
                 .does(this::keys);
         table.add("randomkey", 1)
                 .flags("readonly")
@@ -77,7 +105,8 @@ final class ScanCommands {
                 .group("server")
                 .doc("Counts the keys of the database in the whole cluster.", "")
                 .alone()
-                .does(call -> call.reply(size(call), Reply::integer));
+                .inScripts(scripts::size)
+                .does(call -> call.reply(size(call.runner(), call.database()), Reply::integer));
         flush(table, "flushall", "Deletes the keys of all databases.", true);
         flush(table, "flushdb", "Deletes the keys of the selected database.", false);
     }
@@ -148,8 +177,16 @@ final class ScanCommands {
         return Databases.space(call.database());
     }
 
-    private static CompletableFuture<Long> size(Call call) {
-        return call.database() == 0 ? call.store().size() : internals(call).size(space(call));
+    static CompletableFuture<Long> size(CommandRunner runner, int database) {
+        return database == 0 ? runner.store().size() : runner.internals().size(Databases.space(database));
+    }
+
+    /** Reads one page of at most {@code count} keys of a database. */
+    static CompletableFuture<ScanPage> page(CommandRunner runner, int database, ScanCursor cursor, long count) {
+        int limit = (int) Math.min(count, PAGE);
+        return database == 0
+                ? runner.store().scan(cursor, limit)
+                : runner.internals().scan(Databases.space(database), cursor, limit);
     }
 
     /** Counts the keys of the databases 1 to 15, and returns the counts after the given count for database 0. */
@@ -177,38 +214,20 @@ final class ScanCommands {
 
     private void scan(Call call) {
         Optional<ScanCursor> cursor = cursor(call.raw(1));
-        Glob pattern = null;
-        long count = DEFAULT_COUNT;
-        String type = null;
-        for (int i = 2; i < call.size(); i += 2) {
-            boolean more = i + 1 < call.size();
-            if (more && call.is(i, "count")) {
-                count = call.integer(i + 1);
-                if (count < 1) {
-                    throw CommandException.syntax();
-                }
-            } else if (more && call.is(i, "match")) {
-                pattern = Glob.of(call.raw(i + 1), false);
-            } else if (more && call.is(i, "type")) {
-                type = Ascii.lower(call.raw(i + 1));
-            } else {
-                throw CommandException.syntax();
-            }
-        }
+        Options options = Options.of(call);
         List<Reply.Bulk> keys = new ArrayList<>();
         if (cursor.isEmpty()) {
             call.reply(Reply.array(Reply.bulk("0"), Replies.EMPTY_ARRAY));
             return;
         }
-        int maxPages = (int) Math.min(MIN_PAGES + count / PAGE, Integer.MAX_VALUE);
-        String wanted = type;
+        int maxPages = (int) Math.min(MIN_PAGES + options.count() / PAGE, Integer.MAX_VALUE);
         // Keys can have other types than string only from cluster version 3 on.
-        CompletableFuture<?> versionKnown = type == null
+        CompletableFuture<?> versionKnown = options.type() == null
                 ? CompletableFuture.completedFuture(null)
                 : call.runner().whenActiveVersionKnown();
-        call.reply(pages(call, cursor.get(), pattern, keys, count, maxPages)
+        call.reply(pages(call, cursor.get(), options.pattern(), keys, options.count(), maxPages)
                 .thenCombine(versionKnown, (next, known) -> next)
-                .thenCompose(next -> ofType(call, keys, wanted)
+                .thenCompose(next -> ofType(call, keys, options.type())
                         .thenApply(found -> Reply.array(Reply.bulk(Long.toString(next.value())), Reply.array(found)))));
     }
 
@@ -243,11 +262,7 @@ final class ScanCommands {
      */
     private CompletableFuture<ScanCursor> pages(
             Call call, ScanCursor cursor, @Nullable Glob pattern, List<Reply.Bulk> keys, long count, int maxPages) {
-        int limit = (int) Math.min(count, PAGE);
-        CompletableFuture<ScanPage> read = call.database() == 0
-                ? call.store().scan(cursor, limit)
-                : internals(call).scan(space(call), cursor, limit);
-        return read.thenCompose(page -> {
+        return page(call.runner(), call.database(), cursor, count).thenCompose(page -> {
             collect(page, pattern, keys);
             boolean all = count == Long.MAX_VALUE;
             long left = all ? count : count - page.keys().size();
@@ -270,7 +285,7 @@ final class ScanCommands {
      * Parses a cursor in the same way as the C function {@code strtoul}: an empty string is zero, and a negative number
      * wraps modulo 2^64. If the number is larger than any cursor of the store, the result is an empty {@code Optional}.
      */
-    private static Optional<ScanCursor> cursor(byte[] bytes) {
+    static Optional<ScanCursor> cursor(byte[] bytes) {
         String text = new String(bytes, ISO_8859_1);
         if (text.isEmpty()) {
             return Optional.of(ScanCursor.START);
