@@ -59,7 +59,9 @@ class RedisOnFirstVersionIT extends RedisCommandsContract {
                         .timeout(SharedNode.TIMEOUT)
                         .start();
                 RawClient client = new RawClient(adapter.address())) {
-            assertThat(client.inline("MSET p 1 q 2 r 3")).isEqualTo("+OK\r\n");
+            client.inline("SET p 1");
+            client.inline("SET q 2");
+            client.inline("SET r 3");
             assertThat(client.inline("DEL p q")).isEqualTo(":2\r\n");
             assertThat(client.inline("EXISTS p q r")).isEqualTo(":1\r\n");
             assertThat(client.inline("FLUSHALL")).isEqualTo("+OK\r\n");

@@ -7,7 +7,6 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyValueStore;
-import io.elastickv.api.Transaction;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -40,7 +39,7 @@ class RedisOnWrappedNodeTest {
             SETRANGE {a}k 1 5;INCRBYFLOAT {a}k 1.5;INCR {a}k;INCR {a}n;DECRBY {a}n 3;SET {a}k v GET;SET {a}k w XX KEEPTTL
             GETEX {a}k EXAT 4000000000;APPEND {a}k x;EXPIRETIME {a}k;EXPIREAT {a}k 4000000001 XX GT;COPY {a}k {a}c
             RENAME {a}c {a}d;RENAMENX {a}d {a}k;PEXPIRETIME {a}d;GETEX {a}d PERSIST;TTL {a}d;PERSIST {a}k;GETDEL {a}d
-            MSETNX {a}x 1 {a}y 2;MSETNX {a}x 1 {a}z 2;MSET p 1 q 2;MGET p q none;EXISTS p q p;TOUCH p q;DEL p q
+            MSETNX {a}x 1 {a}y 2;MSETNX {a}x 1 {a}z 2;MSET {a}p 1 {a}q 2;SET p 1;SET q 2;MGET p q none;EXISTS p q p;TOUCH p q;DEL p q
             SETNX {a}x 2;SETEX {a}e 1000 v;EXPIRE {a}e -1;OBJECT ENCODING {a}x;OBJECT REFCOUNT {a}k;UNLINK {a}y
             MULTI;INCR {a}x;PING;GET {a}k;EXPIRE {a}x 1000;DEL {a}k;EXEC;MULTI;GET {a}x;EXISTS {a}n;EXEC;MULTI;EXEC
             WATCH {a}x;SET {a}x 7;MULTI;INCR {a}x;EXEC;WATCH {a}x;MULTI;INCR {a}x;EXEC;DBSIZE;KEYS {a}x
@@ -107,20 +106,6 @@ class RedisOnWrappedNodeTest {
                 RawClient client = new RawClient(adapter.address())) {
             client.inline("SET from 1");
             assertThat(client.inline("RENAME from to")).startsWith(release == Release.FIRST ? "-CROSSSLOT" : "+OK");
-        }
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void anMsetMayHaveMoreKeysThanATransaction(Release release) throws IOException {
-        List<String> command = new ArrayList<>(List.of("MSET"));
-        for (int i = 0; i <= Transaction.MAX_KEYS; i++) {
-            command.addAll(List.of("many" + i, "v"));
-        }
-        try (RedisAdapter adapter = start(release);
-                RawClient client = new RawClient(adapter.address())) {
-            assertThat(client.command(command.toArray(String[]::new))).isEqualTo("+OK\r\n");
-            assertThat(client.inline("EXISTS many0 many1000")).isEqualTo(":2\r\n");
         }
     }
 

@@ -2,12 +2,10 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Expiry;
-import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Limits;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.Transaction;
-import io.elastickv.api.UnavailableException;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.internal.collection.Head;
 import io.elastickv.api.internal.collection.ValueType;
@@ -303,51 +301,17 @@ final class StringCommands {
 
     private static void mSetDirectly(Call call) {
         checkPairs(call, "mset");
+        Map<Bytes, Bytes> entries = new LinkedHashMap<>();
         int slot = KeySlot.of(call.raw(1));
-        for (int i = 3; i < call.size(); i += 2) {
+        for (int i = 1; i < call.size(); i += 2) {
             if (KeySlot.of(call.raw(i)) != slot) {
-                mSetAcrossSlots(call);
+                call.runAtLeader(); // A plain write is atomic only within one slot.
                 return;
             }
-        }
-        call.reply(putAll(call));
-    }
-
-    /**
-     * Runs {@code MSET} as a transaction, because a plain write is atomic only within one slot. Without cluster version
-     * 3, or behind an application's wrapper of the node, such a transaction may be too large or unsupported. The keys
-     * are then written with a plain write, as in earlier releases.
-     */
-    private static void mSetAcrossSlots(Call call) {
-        if (call.runner().supportsCollections()) {
-            call.runAtLeader();
-            return;
-        }
-        call.reply(call.runner()
-                .whenActiveVersionKnown()
-                .thenCompose(beforeUpgrade -> beforeUpgrade ? putAll(call) : mSetAtomicallyIfPossible(call)));
-    }
-
-    private static CompletableFuture<Reply> mSetAtomicallyIfPossible(Call call) {
-        return call.attempt(call.arguments(), null).exceptionallyCompose(failure -> {
-            if (call.runner().supportsCollections()) {
-                return CompletableFuture.failedFuture(failure);
-            }
-            Throwable cause = Failures.cause(failure);
-            boolean refused = cause instanceof InvalidRequestException
-                    || cause instanceof UnavailableException
-                    || (cause instanceof CommandException && Failures.CROSS_SLOT.equals(cause.getMessage()));
-            return refused ? putAll(call) : CompletableFuture.failedFuture(failure);
-        });
-    }
-
-    private static CompletableFuture<Reply> putAll(Call call) {
-        Map<Bytes, Bytes> entries = new LinkedHashMap<>();
-        for (int i = 1; i < call.size(); i += 2) {
             Bytes key = call.key(i);
             entries.put(key, Strings.stored(key, call.raw(i + 1)));
         }
-        return call.store().putAll(entries).thenApply(result -> Replies.OK);
+        call.reply(call.store().putAll(entries), result -> Replies.OK);
     }
 
     private static void checkPairs(Arguments arguments, String command) {
