@@ -57,6 +57,12 @@ final class SlotCapture implements KeyTree.Pages {
     private boolean complete;
     private boolean changed;
 
+    /**
+     * The number of keys that the next read looks up. If the values are large, a read reaches its size limit after a
+     * few keys, and looking up {@link #KEYS_PER_READ} keys would be wasted work.
+     */
+    private int keysPerRead = KEYS_PER_READ;
+
     // Most slots do not change during a snapshot, so these collections are created on first use.
     private @Nullable NavigableMap<byte[], Saved> saved;
 
@@ -190,7 +196,8 @@ final class SlotCapture implements KeyTree.Pages {
                     bytes += key.length + value.value().length;
                 }
             }
-            complete = count == keys.size() && count < KEYS_PER_READ;
+            complete = count == keys.size() && count < keysPerRead;
+            keysPerRead = Math.min(KEYS_PER_READ, count < keys.size() ? count + 1 : 2 * keysPerRead);
             if (complete) {
                 forgetKeys();
             } else {
@@ -207,17 +214,17 @@ final class SlotCapture implements KeyTree.Pages {
      * keys changed since the snapshot was opened, and the keys of deleted ranges.
      */
     private List<byte[]> nextKeys() {
-        List<byte[]> current = slot.keys(unread, false, KEYS_PER_READ);
+        List<byte[]> current = slot.keys(unread, false, keysPerRead);
         if ((saved == null || saved.isEmpty()) && deletedRanges.isEmpty()) {
             return current;
         }
         TreeSet<byte[]> union = new TreeSet<>(Arrays::compareUnsigned);
         union.addAll(current);
-        deletedRanges.forEach(keys -> union.addAll(keys.keys(unread, false, KEYS_PER_READ)));
+        deletedRanges.forEach(keys -> union.addAll(keys.keys(unread, false, keysPerRead)));
         if (saved != null) {
-            saved.keySet().stream().limit(KEYS_PER_READ).forEach(union::add);
+            saved.keySet().stream().limit(keysPerRead).forEach(union::add);
         }
-        return union.stream().limit(KEYS_PER_READ).toList();
+        return union.stream().limit(keysPerRead).toList();
     }
 
     private @Nullable StoredValue takeValue(byte[] key) {
