@@ -65,6 +65,17 @@ class RedisContentionIT {
     }
 
     @Test
+    void pushesThatShareACallWithFailingCommandsGetTheirOwnReplies() throws Exception {
+        List<String> replies = onAllClients((client, round) -> {
+            String length = client.inline("LPUSH pushed x");
+            assertThat(client.inline("SADD pushed x")).startsWith("-WRONGTYPE");
+            return length;
+        });
+
+        assertThat(replies).containsExactlyInAnyOrderElementsOf(numbered(":%d\r\n"));
+    }
+
+    @Test
     void everyTransactionSeesAllEarlierTransactions() throws Exception {
         List<String> replies =
                 onAllClients((client, round) -> exec(client, "INCR {t}n", "EXPIRE {t}n 600", "APPEND {t}log x"));

@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -67,12 +68,13 @@ public final class CommandRunner {
     private final @Nullable NodeInternals internals;
     private final InstantSource clock;
     private final TransactionLimiter limiter;
+    private final SharedWrites sharedWrites;
 
     /**
      * Creates a runner and registers its function on the node. The function replaces that of any other adapter on the
      * node, and stays registered after the adapter is closed, because other adapters on the node may still need it.
      */
-    public CommandRunner(Server server, CommandTable table) {
+    public CommandRunner(Server server, CommandTable table, ScheduledExecutorService timers) {
         this.server = server;
         this.table = table;
         this.store = server.node().asyncStore().withTimeout(server.timeout());
@@ -80,6 +82,7 @@ public final class CommandRunner {
         this.internals = NodeInternals.find(server.node()).orElse(null);
         this.clock = server.clock();
         this.limiter = new TransactionLimiter(server.timeout());
+        this.sharedWrites = new SharedWrites(this::submitWrites, timers, server.timeout());
         if (internals != null) {
             server.node().functions().registerTransaction(FUNCTION, this::serve);
         }
@@ -195,6 +198,14 @@ public final class CommandRunner {
     /** Runs one command for a call. See {@link Call#attempt}. */
     CompletableFuture<Reply> run(Call call, byte[][] command, @Nullable Bytes wokenBy) {
         Request.Step step = new Request.Step(command, call.database(), call.resp3());
+        CommandSpec spec = table.find(command);
+        if (spec != null
+                && SharedWrites.accepts(spec.fullName(), command)
+                && spec.accepts(command.length)
+                && supportsCollections()) {
+            Bytes key = Arguments.of(command, step.database()).key(1);
+            return sharedWrites.run(key, spec.flags().contains("denyoom"), step);
+        }
         return run(call.user(), List.of(step), true, wokenBy, Map.of())
                 .thenApply(result ->
                         result instanceof Reply.Array all ? all.items().get(0) : result);
@@ -271,6 +282,10 @@ public final class CommandRunner {
         String rules = scripts ? Permissions.rulesForScripts(user) : "";
         Request request = new Request(steps, mayBlock, wokenBy, rules, watched);
         return feature == null ? submit(request, keys) : submitIfSupported(feature, request, keys);
+    }
+
+    private CompletableFuture<Reply> submitWrites(Bytes key, List<Request.Step> steps) {
+        return submit(new Request(steps, false, null, "", Map.of()), List.of(key));
     }
 
     private CompletableFuture<Reply> submitIfSupported(String feature, Request request, List<Bytes> keys) {

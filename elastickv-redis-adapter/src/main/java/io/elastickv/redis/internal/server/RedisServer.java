@@ -129,11 +129,11 @@ public final class RedisServer implements Server, AutoCloseable {
         }
         this.handshakes = new Semaphore(Math.max(BACKLOG, config.maxClients()));
         this.table = Commands.table(this);
-        this.runner = new CommandRunner(this, table);
         AdapterThreads threads = new AdapterThreads(node.name());
         this.blocking = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
         this.shortLivedThreads = new ShortLivedThreads(threads);
         this.loops = shortLivedThreads.call(() -> new NioEventLoopGroup(config.threads(), threads));
+        this.runner = new CommandRunner(this, table, loops);
         this.pause = new Pause(loops);
         this.units = config.orderAcrossKeys() ? new CommandUnits(runner, loops) : null;
         this.blocked = new BlockedClients(

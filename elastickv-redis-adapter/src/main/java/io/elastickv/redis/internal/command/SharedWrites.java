@@ -1,0 +1,171 @@
+package io.elastickv.redis.internal.command;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.redis.internal.resp.Reply;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets small writes of different connections to the same collection share one request to the leader (ADR 0067).
+ * Thread-safe.
+ *
+ * <p>A write starts at once if no request for its key is running. Otherwise the write waits, and all waiting writes
+ * form the next request. That request starts when the running request ends, when the waiting writes reach a size limit,
+ * or after a short delay, whichever happens first.
+ */
+final class SharedWrites {
+
+    /** Sends requests to the leader. */
+    interface Sender {
+        /** Runs commands on one key atomically. The future completes with the result of {@link Execution#execute()}. */
+        CompletableFuture<Reply> send(Bytes key, List<Request.Step> steps);
+    }
+
+    /**
+     * The commands that may share a request. Each command has one key, never blocks, takes little time and has a short
+     * reply. The replies must be short because the cluster stores only 16 KiB of a request's result for retries.
+     */
+    private static final Set<String> COMMANDS = Set.of(
+            "hset", "hmset", "hsetnx", "hincrby", "hdel", "lpush", "rpush", "lpushx", "rpushx", "sadd", "srem", "zadd",
+            "zincrby", "zrem");
+
+    private static final int MAX_ARGUMENTS = 34;
+    private static final int MAX_COMMAND_BYTES = 4096;
+
+    /** The maximum number of commands in a request. */
+    static final int MAX_COMMANDS = 128;
+
+    /** The longest time for which a request delays the next request. A request can be stuck on an unavailable shard. */
+    private static final Duration MAX_DELAY = Duration.ofMillis(100);
+
+    /**
+     * Identifies the writes that may share a request. A full node refuses a whole request if one command can add data,
+     * so commands that only remove data are kept apart.
+     */
+    private record Target(Bytes key, boolean addsData) {}
+
+    private record Write(Request.Step step, CompletableFuture<Reply> reply) {}
+
+    /** The writes that wait for one running request. Guarded by the enclosing instance. */
+    private static final class Followers {
+        final List<Write> writes = new ArrayList<>();
+
+        @Nullable
+        Future<?> timer;
+    }
+
+    private final Sender sender;
+    private final ScheduledExecutorService timers;
+    private final long maxDelayNanos;
+
+    /** The followers of the latest request of each target, for as long as that request runs. Guarded by this. */
+    private final Map<Target, Followers> running = new HashMap<>();
+
+    /** @param timeout the timeout of a request, of which a write waits at most a tenth before its request starts */
+    SharedWrites(Sender sender, ScheduledExecutorService timers, Duration timeout) {
+        this.sender = sender;
+        this.timers = timers;
+        this.maxDelayNanos = Math.min(MAX_DELAY.toNanos(), TimeUnit.NANOSECONDS.convert(timeout) / 10);
+    }
+
+    /** Returns whether a command may share a request with the commands of other connections. */
+    static boolean accepts(String name, byte[][] arguments) {
+        if (arguments.length > MAX_ARGUMENTS || !COMMANDS.contains(name)) {
+            return false;
+        }
+        long bytes = 0;
+        for (byte[] argument : arguments) {
+            bytes += argument.length;
+        }
+        return bytes <= MAX_COMMAND_BYTES;
+    }
+
+    /** Runs a command for which {@link #accepts} is true, and returns the command's own reply. */
+    CompletableFuture<Reply> run(Bytes key, boolean addsData, Request.Step step) {
+        Target target = new Target(key, addsData);
+        Write write = new Write(step, new CompletableFuture<>());
+        Followers followers;
+        boolean due;
+        synchronized (this) {
+            due = !running.containsKey(target);
+            followers = running.computeIfAbsent(target, idle -> new Followers());
+            followers.writes.add(write);
+            due = due || followers.writes.size() >= MAX_COMMANDS || !ensureTimer(target, followers);
+        }
+        if (due) {
+            start(target, followers);
+        }
+        return write.reply;
+    }
+
+    /** Limits the time for which the followers wait. Returns false if the adapter is closing and has no timers. */
+    private boolean ensureTimer(Target target, Followers followers) {
+        try {
+            if (followers.timer == null) {
+                followers.timer = timers.schedule(() -> start(target, followers), maxDelayNanos, TimeUnit.NANOSECONDS);
+            }
+            return true;
+        } catch (RejectedExecutionException closed) {
+            return false;
+        }
+    }
+
+    /** Sends waiting writes as the next request of their target. Does nothing if the writes have been sent already. */
+    private void start(Target target, Followers waiting) {
+        Followers next = new Followers();
+        synchronized (this) {
+            if (waiting.writes.isEmpty()) {
+                running.remove(target, waiting);
+                return;
+            }
+            if (!running.replace(target, waiting, next)) {
+                return;
+            }
+            if (waiting.timer != null) {
+                waiting.timer.cancel(false);
+            }
+        }
+        Futures.whenDone(send(target.key, waiting.writes), (result, failure) -> {
+            deliver(target.key, waiting.writes, result, failure);
+            start(target, next);
+        });
+    }
+
+    private CompletableFuture<Reply> send(Bytes key, List<Write> writes) {
+        try {
+            return sender.send(key, writes.stream().map(Write::step).toList());
+        } catch (RuntimeException failure) {
+            return CompletableFuture.failedFuture(failure);
+        }
+    }
+
+    private void deliver(Bytes key, List<Write> writes, Reply result, @Nullable Throwable failure) {
+        if (result instanceof Reply.Array all) {
+            for (int i = 0; i < writes.size(); i++) {
+                writes.get(i).reply.complete(all.items().get(i));
+            }
+        } else if (writes.size() > 1
+                && (failure == null || Failures.cause(failure) instanceof InvalidRequestException)) {
+            // The request was refused as a whole and had no effect. The cause may concern only one of the commands.
+            for (Write write : writes) {
+                List<Write> alone = List.of(write);
+                Futures.whenDone(send(key, alone), (own, ownFailure) -> deliver(key, alone, own, ownFailure));
+            }
+        } else if (failure == null) {
+            writes.get(0).reply.complete(result);
+        } else {
+            writes.forEach(write -> write.reply.completeExceptionally(failure));
+        }
+    }
+}
