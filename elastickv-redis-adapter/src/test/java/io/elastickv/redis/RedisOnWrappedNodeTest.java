@@ -109,6 +109,20 @@ class RedisOnWrappedNodeTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void aBitmapThatAnotherAdapterHasDividedIntoPagesRemainsAString(Release release) throws IOException {
+        try (RawClient direct = SharedNode.connectAndFlush();
+                RedisAdapter adapter = start(release);
+                RawClient client = new RawClient(adapter.address())) {
+            direct.command("SET", "bits", "x".repeat(20_000));
+            direct.inline("SETBIT bits 7 1");
+
+            assertThat(client.inline("APPEND bits z")).isEqualTo(":20001\r\n");
+            assertThat(client.inline("GET bits")).isEqualTo("$20001\r\ny" + "x".repeat(19_999) + "z\r\n");
+        }
+    }
+
     @Test
     void concurrentAndPipelinedCommandsLoseNoUpdate() throws IOException {
         try (RedisAdapter one = start(Release.FIRST);

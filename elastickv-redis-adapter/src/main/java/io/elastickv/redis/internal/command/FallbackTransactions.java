@@ -63,8 +63,15 @@ final class FallbackTransactions {
             return CompletableFuture.failedFuture(
                     new CommandException("TRYAGAIN Other clients kept changing the keys: not applied"));
         }
+        // One attempt runs the body again for each page of a large bitmap, which can take longer than the timeout.
+        Function<Transaction, T> inTime = transaction -> {
+            if (System.nanoTime() - deadlineNanos > 0) {
+                throw new CommandException("TRYAGAIN Reading the keys took longer than the timeout: not applied");
+            }
+            return body.apply(transaction);
+        };
         return new BatchTransaction(store)
-                .attempt(keys, body)
+                .attempt(keys, inTime)
                 .thenCompose(result -> result.isPresent()
                         ? CompletableFuture.completedFuture(result.get())
                         : retry(keys, body, deadlineNanos));
