@@ -57,6 +57,21 @@ class RedisLargeBitmapsIT {
     }
 
     @Test
+    void aRequestCannotMakeManyCopiesOfALargeBitmap() throws IOException {
+        try (RawClient client = SharedNode.connectAndFlush()) {
+            client.inline("SETBIT bits 134217727 1");
+            String refusal = "-ERR transaction too large: reads values";
+
+            assertThat(client.inline("MGET bits bits").substring(0, refusal.length()))
+                    .isEqualTo(refusal);
+            client.inline("MULTI");
+            client.inline("GETRANGE bits 0 -1");
+            client.inline("GETRANGE bits 0 -1");
+            assertThat(client.inline("EXEC").substring(0, refusal.length())).isEqualTo(refusal);
+        }
+    }
+
+    @Test
     void pipelinedReadsReturnALargeBitmap() throws IOException {
         try (RawClient client = SharedNode.connectAndFlush()) {
             client.inline("SETBIT bits 39999 1");

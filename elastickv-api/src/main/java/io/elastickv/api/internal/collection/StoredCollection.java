@@ -44,6 +44,13 @@ public final class StoredCollection {
         return collection;
     }
 
+    /** Returns the metadata in a head, without decoding the trees. */
+    static byte[] metadataOf(Bytes head) {
+        Input body = new Input(UnsafeBytes.array(head), Head.HEADER_BYTES);
+        body.number();
+        return body.array();
+    }
+
     /** Returns the size of the table of a hash or a set, or else the size of the first tree. */
     static long sizeOf(ValueType type, Input body) {
         body.number();

@@ -55,10 +55,16 @@ public final class StringValue {
     }
 
     public int length() {
-        if (paged == null) {
-            return plain.length;
-        }
-        int length = toInt(paged.metadata());
+        return paged == null ? plain.length : lengthIn(paged.metadata());
+    }
+
+    /** Returns the length of a paged string, given the head that is stored under the string's key. */
+    public static int lengthOf(Bytes head) {
+        return lengthIn(StoredCollection.metadataOf(head));
+    }
+
+    private static int lengthIn(byte[] metadata) {
+        int length = toInt(metadata);
         if (length > Limits.MAX_VALUE_BYTES) {
             throw Input.damaged("a paged string is too long");
         }

@@ -68,6 +68,10 @@ public final class CommandRunner {
     private final @Nullable NodeInternals internals;
     private final InstantSource clock;
     private final TransactionLimiter limiter;
+
+    /** Limits the reads of whole paged strings. A separate limiter keeps other commands from waiting behind them. */
+    private final TransactionLimiter pagedReads;
+
     private final SharedWrites sharedWrites;
 
     /**
@@ -82,6 +86,7 @@ public final class CommandRunner {
         this.internals = NodeInternals.find(server.node()).orElse(null);
         this.clock = server.clock();
         this.limiter = new TransactionLimiter(server.timeout());
+        this.pagedReads = new TransactionLimiter(server.timeout());
         this.sharedWrites = new SharedWrites(this::submitWrites, timers, server.timeout());
         if (internals != null) {
             server.node().functions().registerTransaction(FUNCTION, this::serve);
@@ -206,9 +211,23 @@ public final class CommandRunner {
             Bytes key = Arguments.of(command, step.database()).key(1);
             return sharedWrites.run(key, spec.flags().contains("denyoom"), step);
         }
-        return run(call.user(), List.of(step), true, wokenBy, Map.of())
-                .thenApply(result ->
-                        result instanceof Reply.Array all ? all.items().get(0) : result);
+        return run(call.user(), List.of(step), true, wokenBy, Map.of()).thenApply(CommandRunner::onlyReply);
+    }
+
+    /**
+     * Runs a call that reads whole paged strings. Such a read needs several times the strings' length in memory, so
+     * only a few large reads run at a time.
+     *
+     * @param bytes the total length of the paged strings
+     */
+    CompletableFuture<Reply> readPaged(Call call, List<Bytes> keys, long bytes) {
+        Request.Step step = new Request.Step(call.arguments(), call.database(), call.resp3());
+        return submit(new Request(List.of(step), true, null, "", Map.of()), keys, pagedReads, bytes)
+                .thenApply(CommandRunner::onlyReply);
+    }
+
+    private static Reply onlyReply(Reply result) {
+        return result instanceof Reply.Array all ? all.items().get(0) : result;
     }
 
     /**
@@ -296,15 +315,20 @@ public final class CommandRunner {
     }
 
     private CompletableFuture<Reply> submit(Request request, List<Bytes> keys) {
+        return submit(request, keys, limiter, 0);
+    }
+
+    private CompletableFuture<Reply> submit(
+            Request request, List<Bytes> keys, TransactionLimiter queue, long replyBytes) {
         Bytes argument = supportsCollections() ? request.encode() : null;
         long keyBytes = 0;
         for (Bytes key : keys) {
             keyBytes += key.length();
         }
         if (argument == null || argument.length() + keyBytes > Limits.MAX_VALUE_BYTES) {
-            return limiter.run(keyBytes, timeout -> runHere(request, keys, timeout));
+            return queue.run(keyBytes + replyBytes, timeout -> runHere(request, keys, timeout));
         }
-        return limiter.run(keyBytes + argument.length(), timeout -> call(request, keys, argument, timeout));
+        return queue.run(keyBytes + argument.length() + replyBytes, timeout -> call(request, keys, argument, timeout));
     }
 
     /** Returns a key for a request without keys. The slot is random, so such requests do not wait for each other. */

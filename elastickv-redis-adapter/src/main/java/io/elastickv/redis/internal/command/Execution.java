@@ -19,6 +19,7 @@ import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -72,6 +73,10 @@ final class Execution {
         }
     }
 
+    /** A command that failed after it had changed something, and the command's error. */
+    @SuppressWarnings("ArrayRecordComponent") // Instances are never compared.
+    private record Undone(byte[][] arguments, Reply error) {}
+
     private final CommandTable table;
     private final Request request;
     private final Transaction transaction;
@@ -82,8 +87,10 @@ final class Execution {
     private final long startNanos = System.nanoTime();
     private final long seed = ThreadLocalRandom.current().nextLong();
 
-    /** The errors of the commands that later passes skip. The map's key is the command's {@link #position}. */
-    private final Map<Long, Reply> undone = new HashMap<>();
+    /** The commands that later passes skip. The map's key is the command's {@link #position}. */
+    private final Map<Long, Undone> undone = new HashMap<>();
+
+    private int halfwayFailures;
 
     private long nowMillis = -1;
     private @Nullable User user;
@@ -216,9 +223,10 @@ final class Execution {
     /** Runs a command of the request or of a script, and converts the command's failure to an error reply. */
     Reply run(CommandSpec spec, DataCommand code, Invocation invocation) {
         long command = position++;
-        Reply skipped = undone.isEmpty() ? null : undone.get(command);
-        if (skipped != null) {
-            return skipped;
+        Undone skipped = undone.isEmpty() ? null : undone.get(command);
+        // A script can call other commands in a later pass, because KEYS may list keys that were created in between.
+        if (skipped != null && Arrays.deepEquals(skipped.arguments(), invocation.arguments())) {
+            return skipped.error();
         }
         checkTimeout();
         long changesBefore = changeCount();
@@ -238,9 +246,9 @@ final class Execution {
             if (changeCount() == changesBefore) {
                 return error;
             }
-            undone.put(command, error);
+            undone.put(command, new Undone(invocation.arguments(), error));
             throw new Abort(
-                    undone.size() <= MAX_UNDONE_COMMANDS
+                    ++halfwayFailures <= MAX_UNDONE_COMMANDS
                             ? null
                             : "ERR more than " + MAX_UNDONE_COMMANDS + " commands failed halfway: not applied: "
                                     + failure.getMessage());
@@ -249,7 +257,8 @@ final class Execution {
 
     /** Records that a command has read a string, and fails the request if the stored strings take too much memory. */
     void read(Bytes key, long bytes) {
-        if (stringsInMemory.add(key)) {
+        // Each read of a paged string assembles a new array, whereas all reads of another string share one array.
+        if (stringsInMemory.add(key) || keyspace.isPagedString(key)) {
             readBytes += bytes;
         }
         if (readBytes > Limits.MAX_RESULT_BYTES) {

@@ -74,7 +74,12 @@ final class RangeCommands {
     private static Reply getRange(Invocation in) {
         long start = in.integer(2);
         long end = in.integer(3);
-        return Reply.bulk(slice(open(in, in.key(1)), start, end));
+        Bytes key = in.key(1);
+        byte[] part = slice(open(in, key), start, end);
+        if (in.keyspace().isPagedString(key)) {
+            in.execution().read(key, part.length);
+        }
+        return Reply.bulk(part);
     }
 
     /** Returns the bytes from {@code start} to {@code end}, inclusive. Negative positions count from the end. */

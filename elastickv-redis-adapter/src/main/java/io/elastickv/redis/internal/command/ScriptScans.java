@@ -1,6 +1,7 @@
 package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.KeyInfo;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
 import io.elastickv.api.internal.HiddenKeys;
@@ -105,6 +106,14 @@ final class ScriptScans {
         }
         in.execution().removeIfExpired(key);
         if (type != null) {
+            // The type is part of the stored value, which stays in memory until the script ends.
+            in.execution()
+                    .read(
+                            key,
+                            in.transaction()
+                                    .metadata(key)
+                                    .map(KeyInfo::valueLength)
+                                    .orElse(0));
             return exists(in, key)
                     && type.equals(KeyCommands.typeName(in.keyspace().type(key)));
         }

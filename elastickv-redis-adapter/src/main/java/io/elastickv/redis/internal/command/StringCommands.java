@@ -125,8 +125,11 @@ final class StringCommands {
             try {
                 if (failure != null) {
                     call.fail(failure);
-                } else if (Strings.isPaged(key, found.orElse(null))) {
-                    call.runAtLeader();
+                    return;
+                }
+                int pagedBytes = Strings.pagedLength(key, found.orElse(null));
+                if (pagedBytes > 0) {
+                    call.reply(call.runner().readPaged(call, List.of(key), pagedBytes));
                 } else {
                     call.reply(Reply.bulkOrNull(Strings.of(key, found)));
                 }
@@ -246,9 +249,11 @@ final class StringCommands {
         }
         Set<Bytes> distinct = new LinkedHashSet<>(keys);
         call.reply(call.store().getAll(distinct).thenCompose(first -> {
-            if (distinct.stream()
-                    .anyMatch(key -> Strings.isPaged(key, first.values().get(key)))) {
-                return call.attempt(call.arguments(), null);
+            long pagedBytes = keys.stream()
+                    .mapToLong(key -> Strings.pagedLength(key, first.values().get(key)))
+                    .sum();
+            if (pagedBytes > 0) {
+                return call.runner().readPaged(call, List.copyOf(distinct), pagedBytes);
             }
             Reply reply = strings(keys, first.values());
             if (first.atomic()

@@ -58,6 +58,11 @@ final class Strings {
                 && Head.typeOf(key, found.value()) == ValueType.PAGED_STRING;
     }
 
+    /** Returns the length of the paged string that a plain read has found, or 0 for any other result. */
+    static int pagedLength(Bytes key, @Nullable VersionedValue found) {
+        return found != null && isPaged(key, found) ? StringValue.lengthOf(found.value()) : 0;
+    }
+
     /** Writes a string, and reports the event {@code event} for it. */
     static void put(Invocation in, Bytes key, byte[] value, Expiry expiry, String event) {
         checkLength(value.length);

@@ -26,7 +26,7 @@ public final class BitCommands {
     /** Limits the work of {@code BITOP}, which is the length of the result times the number of source keys. */
     private static final long MAX_COMBINED_BYTES = 1L << 30;
 
-    /** {@code BITPOS} reads this many bytes at a time, so that an early match needs only a part of the string. */
+    /** {@code BITPOS} and {@code BITCOUNT} read this many bytes at a time, so that they never copy a whole string. */
     private static final int SEARCH_BYTES = 64 << 10;
 
     private static final String BAD_OFFSET = "ERR bit offset is not an integer or out of range";
@@ -189,9 +189,13 @@ public final class BitCommands {
             return Replies.ZERO;
         }
         Range range = Range.of(value, start, end, unitBits(in, 4));
-        long skipped = range.from() / 8 * 8;
-        return Reply.integer(
-                Bits.count(bytesOf(value, range.from(), range.to()), range.from() - skipped, range.to() - skipped));
+        long count = 0;
+        for (long from = range.from(); from < range.to(); from += 8L * SEARCH_BYTES) {
+            long to = Math.min(range.to(), from + 8L * SEARCH_BYTES);
+            long skipped = from / 8 * 8;
+            count += Bits.count(bytesOf(value, from, to), from - skipped, to - skipped);
+        }
+        return Reply.integer(count);
     }
 
     private static Reply position(Invocation in) {

@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -81,6 +82,17 @@ class ExecutionTest {
                 .isEqualTo(
                         Reply.array(Reply.integer(1), FAILED, Reply.array(Reply.integer(2), FAILED, Reply.integer(3))));
         assertThat(run("", "add c")).isEqualTo(Reply.array(Reply.integer(4)));
+    }
+
+    @Test
+    void aCommandDoesNotGetTheErrorOfAnotherCommandFromAnEarlierPass() {
+        AtomicBoolean firstPass = new AtomicBoolean(true);
+        table.add("changing", 1).runs(in -> {
+            Reply added = firstPass.getAndSet(false) ? Reply.integer(0) : in.invoke(words("add a"), false, false);
+            return Reply.array(added, in.invoke(words("fail b"), false, false));
+        });
+
+        assertThat(run("", "changing")).isEqualTo(Reply.array(Reply.array(Reply.integer(1), FAILED)));
     }
 
     @Test
