@@ -46,7 +46,9 @@ final class CommitProtocolIT extends ServicesFixture {
     void noIntentOrCommitRecordIsLeft() {
         await().atMost(PATIENCE)
                 .ignoreExceptions()
-                .until(() -> replicas().allMatch(shard -> isFreeOf(shard, ReservedKeys.INTENT))
+                .until(() -> replicas()
+                                .allMatch(shard ->
+                                        !shard.system().intents.hasLocks() && isFreeOf(shard, ReservedKeys.INTENT))
                         && replicas().allMatch(shard -> isFreeOf(shard, ReservedKeys.COMMIT)));
     }
 

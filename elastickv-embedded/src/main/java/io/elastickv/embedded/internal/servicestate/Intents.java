@@ -15,12 +15,12 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +28,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The intents of a shard, and the locks that the intents hold on keys and key ranges. An intent stores the conditions
  * and pending writes that a transaction has prepared in one slot.
+ *
+ * <p>Most intents last only a few milliseconds, so a new intent is kept only on the heap. {@link #flush} writes the
+ * intents to the store before a checkpoint, a backup, a split or a merge reads the store (ADR 0064). After a crash,
+ * replaying the log creates the other intents again.
  *
  * <p>Any thread may look up the transaction that blocks a key or a range. All other methods must be called on the apply
  * thread.
@@ -46,24 +50,25 @@ public final class Intents {
     public final PreparedTransactions transactions = new PreparedTransactions();
 
     private final SystemEntries entries;
-    private final TreeMap<ByteKey, Intent> intents = new TreeMap<>();
     private final List<Consumer<Intent>> removalListeners = new ArrayList<>();
     private Consumer<byte[]> writeLockListener = key -> {};
 
-    /** The locks in key order. The lists are replaced, never changed. */
-    private final NavigableMap<ByteKey, List<KeyLock>> keyLocks =
-            new ConcurrentSkipListMap<>(Comparator.comparing(key -> key.bytes, KeyInterval.order(false)));
+    /** The intents by slot. The lists are replaced, never changed. */
+    private final Map<Integer, List<HeldIntent>> intents = new ConcurrentHashMap<>();
+
+    /** The locks by key. The lists are replaced, never changed. */
+    private final Map<ByteKey, List<KeyLock>> keyLocks = new ConcurrentHashMap<>();
 
     /** The range locks by slot. The lists are replaced, never changed. */
     private final Map<Integer, List<RangeLock>> rangeLocks = new ConcurrentHashMap<>();
 
     public Intents(SystemEntries entries) {
         this.entries = entries;
-        entries.keys(ReservedKeys.INTENT).forEach(key -> lock(key, entries.get(key, Intent::read)));
+        entries.keys(ReservedKeys.INTENT).forEach(key -> lock(new HeldIntent(entries.get(key, Intent::read), 0, true)));
     }
 
-    private static byte[] keyOf(TransactionId id, int slot) {
-        return ReservedKeys.system(ReservedKeys.INTENT, slot, ByteWriter.encode(id));
+    private static byte[] keyOf(Intent intent) {
+        return ReservedKeys.system(ReservedKeys.INTENT, intent.slot(), ByteWriter.encode(intent.id()));
     }
 
     /**
@@ -98,19 +103,28 @@ public final class Intents {
         return intents.isEmpty();
     }
 
-    /** Stores an intent and takes its locks, unless the transaction already has an intent in the slot. */
+    /** Adds an intent and takes its locks, unless the transaction already has an intent in the slot. */
     public void add(Intent intent) {
-        byte[] key = keyOf(intent.id(), intent.slot());
-        if (!intents.containsKey(new ByteKey(key))) {
-            entries.put(key, intent, 0);
-            lock(key, intent);
+        if (held(intent.id(), intent.slot()) == null) {
+            lock(new HeldIntent(intent, entries.version(), false));
         }
     }
 
-    private void lock(byte[] entryKey, Intent intent) {
-        intents.put(new ByteKey(entryKey), intent);
+    /** Writes the intents that exist only on the heap to the store. Must be called outside a batch of the store. */
+    public void flush() {
+        for (HeldIntent held : inKeyOrder()) {
+            if (!held.stored) {
+                entries.put(keyOf(held.intent), held.intent, held.version, 0);
+                held.stored = true;
+            }
+        }
+    }
+
+    private void lock(HeldIntent held) {
+        Intent intent = held.intent;
+        intents.merge(intent.slot(), List.of(held), Intents::concat);
         transactions.add(intent);
-        Footprint footprint = intent.footprint();
+        Footprint footprint = held.locks;
         footprint.keys().forEach((key, access) -> {
             keyLocks.merge(key, List.of(new KeyLock(intent, access)), Intents::concat);
             if (access.exclusive()) {
@@ -130,7 +144,17 @@ public final class Intents {
     }
 
     public @Nullable Intent find(TransactionId id, int slot) {
-        return intents.get(new ByteKey(keyOf(id, slot)));
+        HeldIntent held = held(id, slot);
+        return held == null ? null : held.intent;
+    }
+
+    private @Nullable HeldIntent held(TransactionId id, int slot) {
+        for (HeldIntent held : intents.getOrDefault(slot, List.of())) {
+            if (held.intent.id().equals(id)) {
+                return held;
+            }
+        }
+        return null;
     }
 
     /**
@@ -138,27 +162,32 @@ public final class Intents {
      * writes first, because a reader that no longer finds a lock must see the writes.
      */
     public void remove(Intent intent) {
+        HeldIntent held = Objects.requireNonNull(held(intent.id(), intent.slot()), "the shard has no such intent");
         TransactionId id = intent.id();
-        byte[] entryKey = keyOf(id, intent.slot());
-        entries.remove(entryKey);
-        intents.remove(new ByteKey(entryKey));
-        transactions.remove(intent);
-        for (ByteKey key : intent.footprint().keys().keySet()) {
-            keyLocks.computeIfPresent(
-                    key,
-                    (same, held) -> listOrNull(
-                            held.stream().filter(lock -> !lock.intent.id().equals(id))));
+        if (held.stored) {
+            entries.remove(keyOf(intent));
         }
-        rangeLocks.computeIfPresent(
-                intent.slot(),
-                (same, held) -> listOrNull(
-                        held.stream().filter(lock -> !lock.intent.id().equals(id))));
+        intents.computeIfPresent(intent.slot(), (slot, all) -> without(all, other -> other == held));
+        transactions.remove(intent);
+        for (ByteKey key : held.locks.keys().keySet()) {
+            keyLocks.computeIfPresent(
+                    key, (same, all) -> without(all, lock -> lock.intent.id().equals(id)));
+        }
+        if (!held.locks.ranges().isEmpty()) {
+            rangeLocks.computeIfPresent(
+                    intent.slot(),
+                    (slot, all) -> without(all, lock -> lock.intent.id().equals(id)));
+        }
         removalListeners.forEach(listener -> listener.accept(intent));
     }
 
-    private static <T> @Nullable List<T> listOrNull(Stream<T> locks) {
-        List<T> list = locks.toList();
-        return list.isEmpty() ? null : list;
+    /** Returns the items that do not meet the condition, or null if there are none. */
+    private static <T> @Nullable List<T> without(List<T> items, Predicate<T> condition) {
+        if (items.size() == 1) {
+            return condition.test(items.get(0)) ? null : items;
+        }
+        List<T> rest = items.stream().filter(condition.negate()).toList();
+        return rest.isEmpty() ? null : rest;
     }
 
     /** Returns whether any key or range is locked. May be called from any thread. */
@@ -194,7 +223,20 @@ public final class Intents {
 
     /** Returns the oldest transaction that blocks a request, or null if there is none. Has no side effects. */
     public @Nullable Blocker blocker(Footprint request, long nowMillis) {
-        return intents.isEmpty() ? null : oldest(holders(request, nowMillis), nowMillis);
+        return intents.isEmpty() || !mayBeLocked(request) ? null : oldest(holders(request, nowMillis), nowMillis);
+    }
+
+    /** Returns false if it is quick to see that no lock concerns the request, which is the usual case. */
+    private boolean mayBeLocked(Footprint request) {
+        if (request.wholeShard() || !request.ranges().isEmpty() || !rangeLocks.isEmpty()) {
+            return true;
+        }
+        for (ByteKey key : request.keys().keySet()) {
+            if (keyLocks.containsKey(key)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns every intent that blocks a request, possibly more than once. Has no side effects. */
@@ -204,7 +246,7 @@ public final class Intents {
 
     private Stream<Intent> holders(Footprint request, long nowMillis) {
         if (request.wholeShard()) {
-            return intents.values().stream();
+            return all().stream();
         }
         return Stream.concat(
                         request.keys().entrySet().stream()
@@ -232,11 +274,10 @@ public final class Intents {
     private Stream<Intent> holders(Footprint.Range range, long nowMillis) {
         boolean changes = range.access().exclusive();
         return Stream.concat(
-                keyLocks.tailMap(new ByteKey(range.keys().from()), true).entrySet().stream()
-                        .takeWhile(held -> range.keys().contains(held.getKey().bytes))
-                        .flatMap(held -> held.getValue().stream())
-                        .filter(lock -> lock.intent.slot() == range.slot() && blocks(lock.access, changes, nowMillis))
-                        .map(KeyLock::intent),
+                intents.getOrDefault(range.slot(), List.of()).stream()
+                        .filter(held ->
+                                held.keyLocksIn(range.keys()).anyMatch(lock -> blocks(lock, changes, nowMillis)))
+                        .map(held -> held.intent),
                 rangeLocks.getOrDefault(range.slot(), List.of()).stream()
                         .filter(lock -> blocks(lock.range.access(), changes, nowMillis) && lock.range.overlaps(range))
                         .map(RangeLock::intent));
@@ -271,7 +312,7 @@ public final class Intents {
      * exist again once the transaction has committed.
      */
     public Set<ByteKey> keysWithPendingExpiry() {
-        return intents.values().stream()
+        return all().stream()
                 .filter(intent -> !intent.legacy())
                 .flatMap(intent -> intent.batch().steps().stream())
                 .filter(step -> step instanceof Command.Expire)
@@ -279,9 +320,15 @@ public final class Intents {
                 .collect(Collectors.toSet());
     }
 
-    /** Returns a blocker for each intent in the shard. */
-    public Stream<Blocker> all(long nowMillis) {
-        return intents.values().stream().map(intent -> intent.asBlocker(nowMillis));
+    /** Returns all intents of the shard, in an order that is the same on every replica. */
+    public List<Intent> all() {
+        return inKeyOrder().stream().map(held -> held.intent).toList();
+    }
+
+    private Collection<HeldIntent> inKeyOrder() {
+        Map<ByteKey, HeldIntent> sorted = new TreeMap<>();
+        intents.values().forEach(ofSlot -> ofSlot.forEach(held -> sorted.put(new ByteKey(keyOf(held.intent)), held)));
+        return sorted.values();
     }
 
     private static @Nullable Blocker oldest(Stream<Intent> holders, long nowMillis) {

@@ -2,11 +2,11 @@ package io.elastickv.embedded.internal.servicestate;
 
 import io.elastickv.embedded.internal.command.TransactionId;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
@@ -21,7 +21,7 @@ public final class PreparedTransactions {
     public static final class Prepared {
         public final Liveness liveness;
         private final TransactionId id;
-        private final TreeSet<Integer> slots = new TreeSet<>();
+        private final Set<Integer> slots = new HashSet<>();
 
         private Prepared(TransactionId id, long millis) {
             this.id = id;
@@ -33,7 +33,7 @@ public final class PreparedTransactions {
         }
 
         public List<Integer> slots() {
-            return List.copyOf(slots);
+            return slots.stream().sorted().toList();
         }
     }
 

@@ -105,6 +105,7 @@ public final class ServiceState {
     public void flush() {
         try {
             feeds.flush();
+            intents.flush();
         } catch (RuntimeException | Error e) {
             store.fail(e);
             throw e;

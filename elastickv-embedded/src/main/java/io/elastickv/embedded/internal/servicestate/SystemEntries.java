@@ -66,7 +66,14 @@ public final class SystemEntries {
     }
 
     void put(byte[] key, Writable fields, long expiresAtMillis) {
-        write(key, new StoredValue(ByteWriter.encode(out -> out.putByte(1).put(fields)), version, expiresAtMillis));
+        put(key, fields, version, expiresAtMillis);
+    }
+
+    /** Writes an entry on behalf of an earlier command, which had the given version. */
+    void put(byte[] key, Writable fields, long entryVersion, long expiresAtMillis) {
+        write(
+                key,
+                new StoredValue(ByteWriter.encode(out -> out.putByte(1).put(fields)), entryVersion, expiresAtMillis));
     }
 
     private void write(byte[] key, StoredValue entry) {

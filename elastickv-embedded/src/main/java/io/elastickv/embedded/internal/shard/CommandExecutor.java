@@ -328,7 +328,7 @@ final class CommandExecutor {
      * rejected before any step runs. Otherwise every replica would have to hold the oversized results in memory.
      */
     private long returnedBytes(long now, int slot, List<Command.Step> steps) {
-        if (steps.stream().filter(CommandExecutor::returns).count() < 2) {
+        if (steps.size() < 2 || steps.stream().filter(CommandExecutor::returns).count() < 2) {
             return 0; // A single value always fits into a response.
         }
         long bytes = 0;

@@ -46,6 +46,9 @@ final class IntentBatch {
 
     /** Returns the batch that a prepare of cluster version 3 stores. */
     AtomicBatch current() {
+        if (!needsExpiryTimes()) {
+            return part.batch();
+        }
         List<Requirement> requirements =
                 part.batch().requirements().stream().map(this::withKnownExpiry).toList();
         Set<ByteKey> changed = new HashSet<>();
@@ -55,6 +58,15 @@ final class IntentBatch {
             steps.add(firstChange ? withKnownExpiry(step) : step);
         }
         return new AtomicBatch(requirements, steps);
+    }
+
+    private boolean needsExpiryTimes() {
+        for (Command.Step step : part.batch().steps()) {
+            if (step instanceof Command.Put put && put.expiry() instanceof ExpiryChange.Keep) {
+                return true;
+            }
+        }
+        return !part.batch().requirements().isEmpty();
     }
 
     private Command.Step withKnownExpiry(Command.Step step) {

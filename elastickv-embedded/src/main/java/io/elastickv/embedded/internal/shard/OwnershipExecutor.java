@@ -72,6 +72,11 @@ final class OwnershipExecutor {
      */
     @Nullable
     CommandResult execute(AppliedState present, long index, long now, Command command) {
+        if (command instanceof OwnershipCommand) {
+            // These commands move entries between stores, and then read the prepared transactions from the stores
+            // again.
+            present.system.intents.flush();
+        }
         if (command instanceof OwnershipCommand.SplitShard split) {
             return split(present, index, split);
         }

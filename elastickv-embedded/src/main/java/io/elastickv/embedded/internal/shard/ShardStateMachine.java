@@ -465,6 +465,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      * be called on the apply thread.
      */
     public long chunkBytes(int first, int last) {
+        state.system.intents.flush();
         return ChunkReader.bytes(state.storeOf(first), first, last);
     }
 

@@ -7,6 +7,7 @@ import static io.elastickv.embedded.internal.shard.ShardFixture.b;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.Command.AtomicBatch;
 import io.elastickv.embedded.internal.command.CommandCodec;
@@ -63,7 +64,7 @@ final class CommitProtocolTest {
         assertThat(((CommandResult.BatchDone) result).results()).hasSize(1);
         assertThat(shard.get(LOW)).isEqualTo("new");
         assertThat(shard.get(HIGH)).isEqualTo("new");
-        assertThat(shard.machine.size()).isEqualTo(2);
+        assertThat(entriesAndIntents()).isEqualTo(2);
     }
 
     @Test
@@ -75,14 +76,30 @@ final class CommitProtocolTest {
                         new CommitSlots(id(1), List.of(), List.of(read(LOW, Precondition.PRESENT), write(HIGH)))))
                 .isEqualTo(NOT_MET);
         assertThat(prepare(1, write(MIDDLE), unmet)).isEqualTo(NOT_MET);
-        assertThat(shard.machine.size()).isZero();
+        assertThat(entriesAndIntents()).isZero();
     }
 
     @Test
     void aLockInAnySlotBlocksTheWholePrepare() {
         prepare(1, write(HIGH));
         assertThat(prepare(2, write(MIDDLE), write(HIGH))).isInstanceOf(CommandResult.Blocked.class);
+        assertThat(entriesAndIntents()).isOne();
+    }
+
+    @Test
+    void anIntentIsStoredOnlyForACheckpointAndKeepsTheVersionOfItsPrepare() {
+        prepare(1, write(HIGH));
+        long versionOfPrepare = shard.index;
+        shard.put(LOW, "later");
         assertThat(shard.machine.size()).isOne();
+
+        shard.machine.beginCapture().close();
+        byte[] key = ReservedKeys.system(ReservedKeys.INTENT, slot(HIGH), ByteWriter.encode(id(1)));
+        assertThat(shard.machine.store().get(slot(HIGH), key).version()).isEqualTo(versionOfPrepare);
+
+        finish(1, true, HIGH);
+        assertThat(shard.machine.store().get(slot(HIGH), key)).isNull();
+        assertThat(shard.get(HIGH)).isEqualTo("new");
     }
 
     @Test
@@ -126,7 +143,7 @@ final class CommitProtocolTest {
         shard.put(HIGH, "later");
         finish(1, true, HIGH);
         assertThat(shard.get(HIGH)).isEqualTo("later");
-        assertThat(shard.machine.size()).isOne();
+        assertThat(entriesAndIntents()).isOne();
     }
 
     @Test
@@ -297,6 +314,11 @@ final class CommitProtocolTest {
             actions.add(liveness().check(shard.nowMillis, shard.nowMillis * 1_000_000, false, true));
         }
         return actions;
+    }
+
+    private long entriesAndIntents() {
+        shard.machine.system().flush();
+        return shard.machine.size();
     }
 
     private Liveness liveness() {

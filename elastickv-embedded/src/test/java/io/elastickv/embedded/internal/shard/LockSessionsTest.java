@@ -308,6 +308,7 @@ final class LockSessionsTest {
     }
 
     private static List<String> entriesOf(ShardStateMachine of) {
+        of.system().intents.flush();
         return ChunkReader.read(of.store(), SLOT, SLOT).stream()
                 .map(entry -> HexFormat.of().formatHex(ByteWriter.encode(entry)))
                 .toList();

@@ -179,6 +179,7 @@ final class SystemStateTest {
     }
 
     private static long digest(ShardStateMachine of) {
+        of.system().intents.flush();
         CRC32C sum = new CRC32C();
         ChunkReader.read(of.store(), SLOT - 1, SLOT + 1).forEach(entry -> sum.update(ByteWriter.encode(entry)));
         return sum.getValue();

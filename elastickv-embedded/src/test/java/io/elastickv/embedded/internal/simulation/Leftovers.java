@@ -5,9 +5,11 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.collection.Owner;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import io.elastickv.embedded.internal.servicestate.Intent;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import java.util.Arrays;
@@ -31,7 +33,8 @@ final class Leftovers {
     }
 
     static boolean hasIntents(ShardStateMachine shard) {
-        return !entries(shard, ReservedKeys.INTENT).isEmpty();
+        return !shard.system().intents.isEmpty()
+                || !entries(shard, ReservedKeys.INTENT).isEmpty();
     }
 
     static boolean hasLocks(ShardStateMachine shard) {
@@ -42,9 +45,12 @@ final class Leftovers {
     /** Returns a digest of the shard's system entries, which must be equal on all replicas. */
     static long digest(ShardStateMachine shard) {
         long digest = 0;
-        for (byte kind : new byte[] {
-            ReservedKeys.INTENT, ReservedKeys.COMMIT, ReservedKeys.QUEUE, ReservedKeys.TICKET, ReservedKeys.SESSION
-        }) {
+        // Replicas write their intents to the store at different times, so the digest takes the intents from the heap.
+        for (Intent intent : shard.system().intents.all()) {
+            digest = Oracle.mix(digest, Arrays.hashCode(ByteWriter.encode(intent)));
+        }
+        for (byte kind :
+                new byte[] {ReservedKeys.COMMIT, ReservedKeys.QUEUE, ReservedKeys.TICKET, ReservedKeys.SESSION}) {
             for (byte[] key : entries(shard, kind)) {
                 StoredValue entry = Objects.requireNonNull(shard.store().get(KeySlot.of(key), key));
                 digest = Oracle.mix(digest, Arrays.hashCode(key));
