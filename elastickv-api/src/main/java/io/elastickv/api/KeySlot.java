@@ -17,7 +17,11 @@ public final class KeySlot {
     /** The number of slots. */
     public static final int COUNT = 16384;
 
-    private static final short[] TABLE = new short[256];
+    /**
+     * The element at {@code 256 * n + b} is the CRC of the byte {@code b} followed by {@code n} zero bytes. With these
+     * four tables, one step handles four bytes, and the lookups of a step do not have to wait for each other.
+     */
+    private static final short[] TABLE = new short[4 * 256];
 
     static {
         for (int i = 0; i < 256; i++) {
@@ -26,6 +30,10 @@ public final class KeySlot {
                 crc = (crc & 0x8000) != 0 ? (crc << 1) ^ 0x1021 : crc << 1;
             }
             TABLE[i] = (short) crc;
+        }
+        for (int i = 256; i < TABLE.length; i++) {
+            int crc = TABLE[i - 256];
+            TABLE[i] = (short) ((crc << 8) ^ TABLE[(crc >>> 8) & 0xff]);
         }
     }
 
@@ -64,7 +72,14 @@ public final class KeySlot {
             }
         }
         int crc = 0;
-        for (int i = from; i < to; i++) {
+        int i = from;
+        for (; i + 4 <= to; i += 4) {
+            crc = TABLE[3 * 256 + (((crc >>> 8) ^ key[i]) & 0xff)]
+                    ^ TABLE[2 * 256 + ((crc ^ key[i + 1]) & 0xff)]
+                    ^ TABLE[256 + (key[i + 2] & 0xff)]
+                    ^ TABLE[key[i + 3] & 0xff];
+        }
+        for (; i < to; i++) {
             crc = (crc << 8) ^ TABLE[((crc >>> 8) ^ key[i]) & 0xff];
         }
         return crc & (COUNT - 1);

@@ -26,6 +26,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Creates the calls for the API operations that use several keys. */
@@ -34,8 +35,9 @@ public final class MultiKeyCalls {
     private MultiKeyCalls() {}
 
     public static Call<MultiGetResult> getAll(Collection<Bytes> keys) {
-        List<byte[]> asked = new ArrayList<>();
-        for (Bytes key : new LinkedHashSet<>(keys)) {
+        Set<Bytes> distinct = new LinkedHashSet<>(keys);
+        List<byte[]> asked = new ArrayList<>(distinct.size());
+        for (Bytes key : distinct) {
             asked.add(ApiMapping.checkKey(key));
         }
         boolean oneSlot = ApiMapping.inOneSlot(asked);
@@ -44,7 +46,7 @@ public final class MultiKeyCalls {
                 completion.success(new MultiGetResult(Map.of(), true));
                 return;
             }
-            Map<Bytes, VersionedValue> found = new ConcurrentHashMap<>();
+            Map<Bytes, VersionedValue> found = new ConcurrentHashMap<>(asked.size());
             getFrom(
                     requests,
                     asked,
@@ -53,12 +55,11 @@ public final class MultiKeyCalls {
                     deadlineNanos,
                     ShardCalls.mapped(
                             done -> {
-                                Map<Bytes, VersionedValue> inOrder = new LinkedHashMap<>();
-                                for (byte[] key : asked) {
-                                    Bytes wrapped = UnsafeBytes.wrap(key);
-                                    VersionedValue value = found.get(wrapped);
+                                Map<Bytes, VersionedValue> inOrder = new LinkedHashMap<>(2 * found.size());
+                                for (Bytes key : distinct) {
+                                    VersionedValue value = found.get(key);
                                     if (value != null) {
-                                        inOrder.put(wrapped, value);
+                                        inOrder.put(key, value);
                                     }
                                 }
                                 return new MultiGetResult(Collections.unmodifiableMap(inOrder), oneSlot);

@@ -163,18 +163,19 @@ final class QueryExecutor {
 
     private QueryResult getMany(List<byte[]> keys, long readTimeMillis, boolean linearizable) {
         boolean oneSlot = true;
-        for (byte[] key : keys) {
-            int slot = KeySlot.of(key);
-            if (!owned.contains(slot)) {
+        int[] slots = new int[keys.size()];
+        for (int i = 0; i < slots.length; i++) {
+            slots[i] = KeySlot.of(keys.get(i));
+            if (!owned.contains(slots[i])) {
                 return wrongShard;
             }
-            oneSlot &= slot == KeySlot.of(keys.get(0));
+            oneSlot &= slots[i] == slots[0];
         }
         List<@Nullable StoredValue> values = new ArrayList<>(keys.size());
         long neededMillis = NO_TIME;
         long left = CommandLimits.MAX_ANSWER_BYTES - (long) keys.size() * CommandLimits.ANSWER_ITEM_BYTES;
         if (oneSlot && !keys.isEmpty()) {
-            int slot = KeySlot.of(keys.get(0));
+            int slot = slots[0];
             long maxBytes = left;
             Timed<List<@Nullable StoredValue>> read = store.read(slot, reader -> getAll(reader, keys, maxBytes));
             List<@Nullable StoredValue> found = read.value();
@@ -187,8 +188,9 @@ final class QueryExecutor {
                 neededMillis = Math.max(neededMillis, add(value, read.logTimeMillis(), readTimeMillis, values));
             }
         } else {
-            for (byte[] key : keys) {
-                int slot = KeySlot.of(key);
+            for (int i = 0; i < slots.length; i++) {
+                byte[] key = keys.get(i);
+                int slot = slots[i];
                 Timed<StoredValue> read = store.getTimed(slot, key);
                 int size = sizeOf(key, read.value());
                 meter.read(slot, key, size);
