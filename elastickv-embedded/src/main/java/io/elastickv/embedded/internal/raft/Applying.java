@@ -124,7 +124,7 @@ final class Applying {
     }
 
     private void apply(List<LogEntry> entries) {
-        String leader = ReplicaGroup.nodeOf(core.leader());
+        String leader = core.leader();
         for (int i = 0; i < entries.size(); i++) {
             LogEntry entry = entries.get(i);
             Object result = apply(entry);

@@ -105,7 +105,7 @@ final class ProposalQueue {
      * Completes the proposal that was appended at the index of the applied entry. If the applied entry is not the
      * proposed entry, the proposal was overwritten and fails.
      */
-    void applied(LogEntry entry, @Nullable Object result, @Nullable String leader) {
+    void applied(LogEntry entry, @Nullable Object result, @Nullable String leadingMember) {
         Pending head;
         while ((head = pending.peek()) != null && head.index <= entry.index()) {
             pending.poll();
@@ -114,7 +114,7 @@ final class ProposalQueue {
                     head.callback.applied(result);
                 } else {
                     // Another leader's entry has replaced the proposed entry, so the proposal can never be committed.
-                    head.callback.notProposed(Refusal.NOT_LEADER, leader);
+                    head.callback.notProposed(Refusal.NOT_LEADER, ReplicaGroup.nodeOf(leadingMember));
                 }
             } catch (RuntimeException | Error e) {
                 answers.callbackFailed(e);
