@@ -1,5 +1,6 @@
 package io.elastickv.api.internal;
 
+import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.ScanCursor;
@@ -47,6 +48,12 @@ public interface NodeInternals {
     static Optional<NodeInternals> find(ElastickvNode node) {
         return Wrapper.unwrap(node) instanceof Provider provider ? Optional.of(provider.internals()) : Optional.empty();
     }
+
+    /**
+     * Returns the node's store in a form that completes futures on the node's event loops, which saves a handover to a
+     * callback thread. The dependent stages must be short, must not block and must not run the application's code.
+     */
+    AsyncKeyValueStore directStore();
 
     /** A transaction that supports {@link NodeInternals#allowOnFullNode}. */
     interface InternalTransaction {

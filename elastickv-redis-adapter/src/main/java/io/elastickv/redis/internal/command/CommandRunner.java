@@ -64,6 +64,7 @@ public final class CommandRunner {
     private volatile boolean versionLearned;
 
     private final AsyncKeyValueStore store;
+    private final AsyncKeyValueStore directStore;
     private final FallbackTransactions fallback;
     private final @Nullable NodeInternals internals;
     private final InstantSource clock;
@@ -82,6 +83,10 @@ public final class CommandRunner {
         this.server = server;
         this.table = table;
         this.store = server.node().asyncStore().withTimeout(server.timeout());
+        // If the node is wrapped, for example to record metrics, every call must go through the wrapper.
+        this.directStore = server.node() instanceof NodeInternals.Provider unwrapped
+                ? unwrapped.internals().directStore().withTimeout(server.timeout())
+                : store;
         this.fallback = new FallbackTransactions(server, store);
         this.internals = NodeInternals.find(server.node()).orElse(null);
         this.clock = server.clock();
@@ -96,6 +101,14 @@ public final class CommandRunner {
     /** Returns the store, configured with the adapter's operation timeout. */
     public AsyncKeyValueStore store() {
         return store;
+    }
+
+    /**
+     * Like {@link #store()}, but the futures may complete on the node's event loops. A dependent stage may only pass a
+     * reply to its connection or start another asynchronous operation.
+     */
+    AsyncKeyValueStore directStore() {
+        return directStore;
     }
 
     /** Returns whether collections, scripts, messages and the databases 1 to 15 are available. */

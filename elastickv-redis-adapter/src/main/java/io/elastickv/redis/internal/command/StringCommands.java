@@ -121,7 +121,7 @@ final class StringCommands {
 
     private static void getDirectly(Call call) {
         Bytes key = call.key(1);
-        Futures.whenDone(call.store().get(key), (found, failure) -> {
+        Futures.whenDone(call.runner().directStore().get(key), (found, failure) -> {
             try {
                 if (failure != null) {
                     call.fail(failure);
@@ -165,7 +165,7 @@ final class StringCommands {
 
     private void setDirectly(Call call) {
         if (call.size() == 3) {
-            call.reply(call.store().put(call.key(1), value(call, 2)), version -> Replies.OK);
+            call.reply(call.runner().directStore().put(call.key(1), value(call, 2)), version -> Replies.OK);
             return;
         }
         SetOptions options = SetOptions.ofSet(call);

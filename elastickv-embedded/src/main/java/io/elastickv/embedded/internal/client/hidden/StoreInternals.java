@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.client.hidden;
 
+import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
@@ -28,6 +29,11 @@ public final class StoreInternals implements NodeInternals {
         this.store = store;
         this.functions = functions;
         this.waits = new ChangeWaits(store);
+    }
+
+    @Override
+    public AsyncKeyValueStore directStore() {
+        return store.direct().async();
     }
 
     @Override
