@@ -18,7 +18,7 @@ public final class CommandUnits {
     /** Creates the object for one adapter. The executor runs only short tasks. */
     public CommandUnits(CommandRunner runner, ScheduledExecutorService executor) {
         this.runner = runner;
-        this.gets = new OrderedGets(runner.store(), executor);
+        this.gets = new OrderedGets(runner.store(), runner::supportsCollections, executor);
         this.sets = new OrderedSets(runner.store(), executor);
     }
 

@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.KeySlot;
 import io.elastickv.api.MultiGetResult;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.redis.internal.resp.Reply;
@@ -11,6 +12,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,13 +20,13 @@ import org.jspecify.annotations.Nullable;
  * in parallel. Thread-safe.
  *
  * <p>The answer to a {@code GET} must not be older than the answer to the preceding {@code GET}, but a parallel read
- * may see each key at a different moment. Unless the store reports that a read was atomic, this class therefore reads
- * the keys a second time. The keys whose versions are the same in both reads all had those versions at one moment: when
- * the first read had ended and the second had not begun.
+ * may see each key at a different moment. This class therefore looks for keys that have not changed since the read
+ * began, because the values of those keys all belong to one moment: the beginning of the read. A key counts as
+ * unchanged if its version is old enough (see {@link SeenVersions}), or if the previous read gave the same result.
  *
- * <p>For example, suppose that a connection asks for the keys A, B, C and D, and that only C changes between the two
- * reads. A and B are answered with their unchanged values, and C with its value from the second read. The second read
- * may have seen D earlier than C, so D is read a third time.
+ * <p>For example, suppose that a connection asks for the keys A, B, C and D, and that only C may have changed since the
+ * read began. A, B and C are answered with the values from this read. The read may have seen D earlier than C, so D is
+ * read again.
  *
  * <p>Each read of the keys answers at least one {@code GET}, so concurrent writers cannot starve a reader. A reader
  * locks nothing.
@@ -39,22 +41,42 @@ final class OrderedGets implements SharedRounds.Operation<OrderedGets.Run, Multi
         /** The result of the latest read for each command. Null stands for a missing key. */
         private final @Nullable VersionedValue[] values;
 
+        private final int[] slots;
+
+        /** For each command, the highest version of the key's slot that was known when the current read began. */
+        private final long[] oldVersions;
+
         private int answered;
 
         private Run(List<? extends Call> calls) {
             this.calls = calls;
             this.keys = new ArrayList<>(calls.size());
             this.values = new VersionedValue[calls.size()];
-            calls.forEach(call -> keys.add(call.key(1)));
+            this.slots = new int[calls.size()];
+            this.oldVersions = new long[calls.size()];
+            for (int i = 0; i < slots.length; i++) {
+                keys.add(calls.get(i).key(1));
+                slots[i] = KeySlot.of(keys.get(i));
+            }
         }
     }
 
+    /** With a few reads in flight, the node can answer one read while the adapter prepares the next. */
+    private static final int MAX_RUNNING_READS = 3;
+
     private final AsyncKeyValueStore store;
+    private final BooleanSupplier versionsAscend;
+    private final SeenVersions seen = new SeenVersions();
     private final SharedRounds<Run, MultiGetResult> rounds;
 
-    OrderedGets(AsyncKeyValueStore store, ScheduledExecutorService executor) {
+    /**
+     * @param versionsAscend whether the versions of the keys in one slot can be compared. An application's own
+     *     implementation of the store promises ascending versions only for each key.
+     */
+    OrderedGets(AsyncKeyValueStore store, BooleanSupplier versionsAscend, ScheduledExecutorService executor) {
         this.store = store;
-        this.rounds = new SharedRounds<>(this, executor);
+        this.versionsAscend = versionsAscend;
+        this.rounds = new SharedRounds<>(this, MAX_RUNNING_READS, executor);
     }
 
     void run(List<? extends Call> calls) {
@@ -64,7 +86,13 @@ final class OrderedGets implements SharedRounds.Operation<OrderedGets.Run, Multi
     @Override
     public CompletableFuture<MultiGetResult> start(List<Run> runs) {
         List<Bytes> keys = new ArrayList<>();
-        runs.forEach(run -> keys.addAll(run.keys.subList(run.answered, run.keys.size())));
+        boolean comparable = versionsAscend.getAsBoolean();
+        for (Run run : runs) {
+            for (int i = run.answered; i < run.slots.length; i++) {
+                keys.add(run.keys.get(i));
+                run.oldVersions[i] = comparable ? seen.in(run.slots[i]) : -1;
+            }
+        }
         return store.getAll(keys);
     }
 
@@ -81,9 +109,14 @@ final class OrderedGets implements SharedRounds.Operation<OrderedGets.Run, Multi
             if (inOrder) {
                 answer(run.calls.get(i), run.keys.get(i), value);
                 run.answered++;
-                inOrder = result.atomic() || (!firstRead && Objects.equals(value, run.values[i]));
+                inOrder = result.atomic()
+                        || (value != null && value.version() <= run.oldVersions[i])
+                        || (!firstRead && Objects.equals(value, run.values[i]));
             }
             run.values[i] = value;
+            if (value != null) {
+                seen.record(run.slots[i], value.version());
+            }
         }
         if (run.answered < run.values.length) {
             rounds.submit(run, run.values.length - run.answered, 0);

@@ -8,10 +8,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Lets the work of several connections share one store operation, which is called a round. Work that arrives while a
- * round is running waits for the next round. If no round is running, the work starts at once. Thread-safe.
+ * Lets the work of several connections share one store operation, which is called a round. Only a limited number of
+ * rounds run at a time. Work that arrives while the limit is reached waits for the next round. Thread-safe.
  *
  * @param <T> the work of one connection
  * @param <R> the result of a round
@@ -39,13 +40,17 @@ final class SharedRounds<T, R> {
     private static final long MAX_DELAY_MILLIS = 100;
 
     private final Operation<T, R> operation;
+    private final int maxRunning;
     private final ScheduledExecutorService executor;
 
     // Guarded by this.
     private final ArrayDeque<Waiting<T>> waiting = new ArrayDeque<>();
-    private boolean running;
 
-    SharedRounds(Operation<T, R> operation, ScheduledExecutorService executor) {
+    /** The number of rounds that are running or about to start. */
+    private int running;
+
+    SharedRounds(Operation<T, R> operation, int maxRunning, ScheduledExecutorService executor) {
+        this.maxRunning = maxRunning;
         this.operation = operation;
         this.executor = executor;
     }
@@ -54,10 +59,11 @@ final class SharedRounds<T, R> {
     void submit(T work, int keys, long bytes) {
         synchronized (this) {
             waiting.add(new Waiting<>(work, keys, bytes));
-            if (running) {
+            // If other work was already waiting, then a round is going to start and will take this work too.
+            if (running == maxRunning || waiting.size() > 1) {
                 return;
             }
-            running = true;
+            running++;
         }
         scheduleRound();
     }
@@ -76,7 +82,13 @@ final class SharedRounds<T, R> {
         if (round.isEmpty()) {
             return;
         }
-        Future<?> timer = executor.schedule(this::startRound, MAX_DELAY_MILLIS, TimeUnit.MILLISECONDS);
+        AtomicBoolean followed = new AtomicBoolean();
+        Runnable startNext = () -> {
+            if (!followed.getAndSet(true)) {
+                scheduleRound();
+            }
+        };
+        Future<?> timer = executor.schedule(startNext, MAX_DELAY_MILLIS, TimeUnit.MILLISECONDS);
         CompletableFuture<R> outcome;
         try {
             outcome = operation.start(round);
@@ -91,10 +103,8 @@ final class SharedRounds<T, R> {
                     operation.failed(work, failure);
                 }
             }
-            // A task can be cancelled while it runs. Two rounds may then overlap, which is slower but still correct.
-            if (timer.cancel(false)) {
-                scheduleRound();
-            }
+            timer.cancel(false);
+            startNext.run();
         });
     }
 
@@ -110,7 +120,9 @@ final class SharedRounds<T, R> {
             }
             round.add(waiting.remove().work);
         }
-        running = !round.isEmpty();
+        if (round.isEmpty()) {
+            running--;
+        }
         return round;
     }
 }
