@@ -72,6 +72,14 @@ final class RedisCommand implements Callable<Integer> {
             description = "The number of measurements for each load. Default: ${DEFAULT-VALUE}")
     private int rounds = 3;
 
+    @Option(
+            names = "--warmup-passes",
+            paramLabel = "N",
+            defaultValue = "15",
+            description = "The maximum number of unmeasured runs of each load. The warm-up ends earlier if the JIT "
+                    + "compiler is almost idle. Default: ${DEFAULT-VALUE}")
+    private int warmupPasses = 15;
+
     @Option(names = "--unordered", description = "Starts the adapters with orderAcrossKeys(false).")
     private boolean unordered;
 
@@ -85,6 +93,7 @@ final class RedisCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         BenchmarkMain.check(spec, "--millis", millis, 1, 600_000);
         BenchmarkMain.check(spec, "--rounds", rounds, 1, 100);
+        BenchmarkMain.check(spec, "--warmup-passes", warmupPasses, 1, 100);
         pipelines.forEach(pipeline -> BenchmarkMain.check(spec, "--pipelines", pipeline, 1, 10_000));
         sizes.forEach(size -> BenchmarkMain.check(spec, "--sizes", size, 1, BenchmarkMain.MAX_KEYS));
         Path directory = Files.createTempDirectory(Files.createDirectories(data), "elastickv-benchmark-");
@@ -111,7 +120,11 @@ final class RedisCommand implements Callable<Integer> {
 
     private void measure(RedisPort adapter, Path directory) throws IOException, InterruptedException {
         RedisRun run = new RedisRun(
-                adapter, millis / 1000.0, rounds, spec.commandLine().getOut());
+                adapter,
+                millis / 1000.0,
+                rounds,
+                warmupPasses,
+                spec.commandLine().getOut());
         if (!noStrings) {
             RedisPort redis = new RedisPort(BenchmarkCluster.freePorts().get(0));
             Process server = startRedis(redis.port(), directory);

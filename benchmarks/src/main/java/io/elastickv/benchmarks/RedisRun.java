@@ -62,12 +62,14 @@ final class RedisRun {
     private final RedisPort adapter;
     private final double seconds;
     private final int rounds;
+    private final int warmupPasses;
     private final PrintWriter out;
 
-    RedisRun(RedisPort adapter, double seconds, int rounds, PrintWriter out) {
+    RedisRun(RedisPort adapter, double seconds, int rounds, int warmupPasses, PrintWriter out) {
         this.adapter = adapter;
         this.seconds = seconds;
         this.rounds = rounds;
+        this.warmupPasses = warmupPasses;
         this.out = out;
     }
 
@@ -80,12 +82,7 @@ final class RedisRun {
                 ours.add(new Series(adapter, "-P " + pipeline + " " + keys + "-t get"));
             }
         }
-        // The JIT compiler must see all loads before the first measurement.
-        for (int pass = 0; pass < 2; pass++) {
-            for (Series series : ours) {
-                series.run(false);
-            }
-        }
+        warmUp(ours);
         MarkdownTable table = table("redis-server");
         for (Series series : ours) {
             Series theirs = new Series(redis, series.arguments);
@@ -95,6 +92,22 @@ final class RedisRun {
                 ratios.add(series.run(true) / theirs.run(true));
             }
             print(table, series.arguments, series, theirs, ratios);
+        }
+    }
+
+    /**
+     * Runs the loads in turn until the JIT compiler has little left to do. On a small machine, the compiler otherwise
+     * takes a large part of the processor time during the measurements.
+     */
+    private void warmUp(List<Series> loads) throws IOException, InterruptedException {
+        for (int pass = 0; pass < warmupPasses; pass++) {
+            CompilerClock compiler = new CompilerClock();
+            for (Series series : loads) {
+                series.run(false);
+            }
+            if (pass > 0 && compiler.wasQuiet()) {
+                return;
+            }
         }
     }
 
@@ -108,7 +121,7 @@ final class RedisRun {
                 Series series = new Series(adapter, "-r " + range + " " + write + " " + key + " " + write.arguments);
                 Series set = new Series(adapter, RANDOM_KEYS + "-t set");
                 fill(write, key, size);
-                series.run(false);
+                warmUp(List.of(series, set));
                 Samples ratios = new Samples();
                 for (int round = 0; round < rounds; round++) {
                     if (write.grows && size <= ELEMENTS_PER_COMMAND) {

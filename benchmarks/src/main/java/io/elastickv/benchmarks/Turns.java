@@ -1,6 +1,5 @@
 package io.elastickv.benchmarks;
 
-import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,8 +70,6 @@ final class Turns {
     /** Each pass takes half of the requested warm-up time per workload. */
     private static final int MAX_WARMUP_PASSES = 10;
 
-    private static final double QUIET_COMPILER_SHARE = 0.15;
-
     private final Duration warmup;
     private final Duration window;
     private final int rounds;
@@ -129,12 +126,11 @@ final class Turns {
     private void warmUp(List<Series> workloads) throws InterruptedException {
         Duration half = warmup.dividedBy(2);
         for (int pass = 1; pass <= MAX_WARMUP_PASSES && !half.isZero(); pass++) {
-            double compiling = compilerShareDuring(() -> {
-                for (Series workload : workloads) {
-                    workload.run(half);
-                }
-            });
-            if (pass >= 2 && compiling < QUIET_COMPILER_SHARE) {
+            CompilerClock compiler = new CompilerClock();
+            for (Series workload : workloads) {
+                workload.run(half);
+            }
+            if (pass >= 2 && compiler.wasQuiet()) {
                 return;
             }
         }
@@ -142,28 +138,13 @@ final class Turns {
 
     /** Runs the rounds, and returns the share of the time during which the JIT compiler was busy. */
     private double runRounds(List<Series> workloads) throws InterruptedException {
-        return compilerShareDuring(() -> {
-            for (int round = 0; round < rounds; round++) {
-                for (Series workload : workloads) {
-                    workload.rates.add(workload.run(window));
-                }
+        CompilerClock compiler = new CompilerClock();
+        for (int round = 0; round < rounds; round++) {
+            for (Series workload : workloads) {
+                workload.rates.add(workload.run(window));
             }
-        });
-    }
-
-    private interface Work {
-        void run() throws InterruptedException;
-    }
-
-    private static double compilerShareDuring(Work work) throws InterruptedException {
-        long compiledMillis = compilationMillis();
-        long startNanos = System.nanoTime();
-        work.run();
-        return (compilationMillis() - compiledMillis) * 1e6 / (System.nanoTime() - startNanos);
-    }
-
-    private static long compilationMillis() {
-        return ManagementFactory.getCompilationMXBean().getTotalCompilationTime();
+        }
+        return compiler.busyShare();
     }
 
     /** Returns the duration of one measurement. */
