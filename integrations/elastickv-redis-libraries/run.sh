@@ -16,6 +16,11 @@ install_node_libraries() {
 
 install_python_libraries() {
     [[ -z ${PYTHON:-} ]] || return 0
+    if ! python3 -c 'import sys; sys.exit(sys.version_info < (3, 12))'; then
+        echo "The Python checks need Python 3.12 or newer, but python3 is $(python3 --version)." >&2
+        echo "Put a newer python3 on the PATH, or set PYTHON to an interpreter that has the libraries." >&2
+        exit 2
+    fi
     python3 -m venv "$target/python"
     PYTHON=$target/python/bin/python
     "$PYTHON" -m pip install --quiet --requirement "$here/python/requirements.txt"
