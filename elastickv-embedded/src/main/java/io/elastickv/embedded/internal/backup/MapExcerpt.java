@@ -39,6 +39,8 @@ public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, 
         if (!ReservedKeys.isOfMap(prefix)) {
             return Optional.empty();
         }
+        // The copy must include the prepared transactions, which are normally kept only on the heap.
+        machine.system().flush();
         ShardStore store = machine.store();
         List<SlotRange> slots = machine.ownership().slots().ranges();
         List<byte[]> keys = new ArrayList<>();

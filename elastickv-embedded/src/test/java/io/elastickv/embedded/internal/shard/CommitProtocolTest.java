@@ -7,6 +7,7 @@ import static io.elastickv.embedded.internal.shard.ShardFixture.b;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.backup.MapExcerpt;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.Command.AtomicBatch;
@@ -100,6 +101,18 @@ final class CommitProtocolTest {
         finish(1, true, HIGH);
         assertThat(shard.machine.store().get(slot(HIGH), key)).isNull();
         assertThat(shard.get(HIGH)).isEqualTo("new");
+    }
+
+    @Test
+    void theCopyForAConsistentScanOfAMapContainsTheIntents() {
+        prepare(1, write(HIGH));
+
+        MapExcerpt copy = (MapExcerpt)
+                MapExcerpt.of(shard.machine, ReservedKeys.mapPrefix("accounts")).orElseThrow();
+
+        assertThat(copy.entries())
+                .singleElement()
+                .matches(entry -> ReservedKeys.kindOf(entry.key()) == ReservedKeys.INTENT);
     }
 
     @Test
