@@ -235,7 +235,17 @@ public final class CommandRunner {
      */
     CompletableFuture<Reply> readPaged(Call call, List<Bytes> keys, long bytes) {
         Request.Step step = new Request.Step(call.arguments(), call.database(), call.resp3());
-        return submit(new Request(List.of(step), true, null, "", Map.of()), keys, pagedReads, bytes)
+        return submit(
+                        new Request(
+                                List.of(step),
+                                true,
+                                null,
+                                "",
+                                Map.of(),
+                                table.hints().thresholds()),
+                        keys,
+                        pagedReads,
+                        bytes)
                 .thenApply(CommandRunner::onlyReply);
     }
 
@@ -312,12 +322,14 @@ public final class CommandRunner {
         }
         List<Bytes> keys = distinct.isEmpty() ? List.of(unusedKey()) : List.copyOf(distinct);
         String rules = scripts ? Permissions.rulesForScripts(user) : "";
-        Request request = new Request(steps, mayBlock, wokenBy, rules, watched);
+        Request request = new Request(
+                steps, mayBlock, wokenBy, rules, watched, table.hints().thresholds());
         return feature == null ? submit(request, keys) : submitIfSupported(feature, request, keys);
     }
 
     private CompletableFuture<Reply> submitWrites(Bytes key, List<Request.Step> steps) {
-        return submit(new Request(steps, false, null, "", Map.of()), List.of(key));
+        return submit(
+                new Request(steps, false, null, "", Map.of(), table.hints().thresholds()), List.of(key));
     }
 
     private CompletableFuture<Reply> submitIfSupported(String feature, Request request, List<Bytes> keys) {

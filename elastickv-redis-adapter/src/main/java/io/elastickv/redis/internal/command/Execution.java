@@ -141,10 +141,7 @@ final class Execution {
     }
 
     private Keyspace newKeyspace() {
-        return new Keyspace(
-                transaction,
-                () -> ThreadLocalRandom.current().nextLong(),
-                table.hints().thresholds());
+        return new Keyspace(transaction, () -> ThreadLocalRandom.current().nextLong(), request.thresholds());
     }
 
     /**

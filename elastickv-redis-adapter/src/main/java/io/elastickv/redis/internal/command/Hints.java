@@ -198,7 +198,7 @@ final class Hints {
         return Long.parseLong(values.getOrDefault(name, "0"));
     }
 
-    /** Returns the thresholds for the commands that run on this node. */
+    /** Returns the thresholds for the commands of this adapter's clients. */
     Thresholds thresholds() {
         return thresholds;
     }

@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.collection.Thresholds;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -15,9 +16,15 @@ import org.jspecify.annotations.Nullable;
  * @param wokenBy see {@link Invocation#wokenBy()}
  * @param rules the ACL rules that restrict the commands of scripts, or an empty string if there is no restriction
  * @param watched the keys that must be unchanged for the commands to run
+ * @param thresholds the size thresholds of collections that are configured at the client's adapter
  */
 record Request(
-        List<Step> steps, boolean mayBlock, @Nullable Bytes wokenBy, String rules, Map<Bytes, Watches.Seen> watched) {
+        List<Step> steps,
+        boolean mayBlock,
+        @Nullable Bytes wokenBy,
+        String rules,
+        Map<Bytes, Watches.Seen> watched,
+        Thresholds thresholds) {
 
     /** The first byte of an encoded request. */
     private static final byte FORMAT = 1;
@@ -46,7 +53,35 @@ record Request(
                 out.writeBoolean(step.resp3());
                 out.writeArguments(step.arguments());
             }
+            writeThresholds(out);
         });
+    }
+
+    private void writeThresholds(Wire.Out out) {
+        boolean changed = !thresholds.equals(Thresholds.DEFAULT);
+        out.writeBoolean(changed);
+        if (changed) {
+            out.writeLong(thresholds.hashFields());
+            out.writeLong(thresholds.hashValueBytes());
+            out.writeLong(thresholds.setIntegers());
+            out.writeLong(thresholds.sortedSetMembers());
+            out.writeLong(thresholds.sortedSetMemberBytes());
+            out.writeLong(thresholds.streamBlockEntries());
+            out.writeLong(thresholds.streamBlockBytes());
+        }
+    }
+
+    private static Thresholds readThresholds(Wire.In in) {
+        return in.readBoolean()
+                ? new Thresholds(
+                        in.readLong(),
+                        in.readLong(),
+                        in.readLong(),
+                        in.readLong(),
+                        in.readLong(),
+                        in.readLong(),
+                        in.readLong())
+                : Thresholds.DEFAULT;
     }
 
     /**
@@ -72,6 +107,12 @@ record Request(
             boolean resp3 = in.readBoolean();
             steps.add(new Step(in.readArguments(), database, resp3));
         }
-        return new Request(steps, mayBlock, wokenBy.length == 0 ? null : UnsafeBytes.wrap(wokenBy), rules, watched);
+        return new Request(
+                steps,
+                mayBlock,
+                wokenBy.length == 0 ? null : UnsafeBytes.wrap(wokenBy),
+                rules,
+                watched,
+                readThresholds(in));
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.internal.collection.SetValue;
+import io.elastickv.api.internal.collection.Thresholds;
 import io.elastickv.redis.SharedNode;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
@@ -66,7 +67,7 @@ class ExecutionTest {
         List<Request.Step> steps = Arrays.stream(commands.split("; "))
                 .map(command -> new Request.Step(words(command), 0, false))
                 .toList();
-        Request request = new Request(steps, false, null, rules, Map.of());
+        Request request = new Request(steps, false, null, rules, Map.of(), Thresholds.DEFAULT);
         return SharedNode.node().store().transact(List.of(key), transaction -> {
             Execution execution =
                     new Execution(table, request, transaction, List.of(key), InstantSource.system(), timeout);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Limits;
+import io.elastickv.api.internal.collection.Thresholds;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.Arrays;
@@ -23,9 +24,12 @@ class WireTest {
             true,
             Bytes.utf8("k"),
             "~*",
-            Map.of(Bytes.utf8("w"), new Watches.Seen(7, -1)));
+            Map.of(Bytes.utf8("w"), new Watches.Seen(7, -1)),
+            new Thresholds(1, 2, 3, 4, 5, 6, 7));
     private static final String REQUEST_HEX =
-            "01 01 016b 027e2a 01 0177 0000000000000007 ffffffffffffffff 01 0f 01 02 0161 00";
+            "01 01 016b 027e2a 01 0177 0000000000000007 ffffffffffffffff 01 0f 01 02 0161 00"
+                    + " 01 0000000000000001 0000000000000002 0000000000000003 0000000000000004"
+                    + " 0000000000000005 0000000000000006 0000000000000007";
 
     private static final Reply REPLY = Reply.array(
             Reply.bulk(A),
