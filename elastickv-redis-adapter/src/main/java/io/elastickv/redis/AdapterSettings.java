@@ -47,7 +47,7 @@ final class AdapterSettings {
     private @Nullable Duration scriptTimeLimit;
     private long scriptMemoryLimit = ScriptLimits.defaultMemoryBytes();
     private int maxClients = 10_000;
-    private int threads = Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors()));
+    private int threads = Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors() / 2));
     private int maxPipeline = 512;
     private boolean orderAcrossKeys = true;
     private @Nullable KeyspaceEvents keyspaceEvents;

@@ -254,7 +254,8 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * Sets the number of threads that serve connections. The default is the number of processors, but at most 4.
+         * Sets the number of threads that serve connections. The default is half the number of processors, but at least
+         * 1 and at most 4.
          *
          * @param value the number of threads
          * @return this builder

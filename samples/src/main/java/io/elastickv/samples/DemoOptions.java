@@ -126,8 +126,8 @@ final class DemoOptions {
     @Option(
             names = "--redis-threads",
             paramLabel = "N",
-            description = "The number of threads that serve Redis connections. Default: the number of processors, but"
-                    + " at most 4")
+            description = "The number of threads that serve Redis connections. Default: half the number of"
+                    + " processors, from 1 to 4")
     private @Nullable Integer redisThreads;
 
     @Option(
