@@ -48,7 +48,7 @@ final class CommitProtocolIT extends ServicesFixture {
                 .ignoreExceptions()
                 .until(() -> replicas()
                                 .allMatch(shard ->
-                                        !shard.system().intents.hasLocks() && isFreeOf(shard, ReservedKeys.INTENT))
+                                        shard.system().intents.isEmpty() && isFreeOf(shard, ReservedKeys.INTENT))
                         && replicas().allMatch(shard -> isFreeOf(shard, ReservedKeys.COMMIT)));
     }
 

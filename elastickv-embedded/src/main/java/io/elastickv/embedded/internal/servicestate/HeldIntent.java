@@ -1,18 +1,24 @@
 package io.elastickv.embedded.internal.servicestate;
 
+import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.servicestate.Footprint.Access;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The writes that a transaction has prepared in one slot (an intent), together with the locks that they hold. */
+/**
+ * The writes that a transaction has prepared in one slot (an intent), together with the locks that they hold. Any
+ * thread may ask about the locks.
+ */
 final class HeldIntent {
     final Intent intent;
-    final Footprint locks;
 
     /** The version of the command that prepared the intent, which becomes the version of the intent's system entry. */
     final long version;
@@ -21,19 +27,87 @@ final class HeldIntent {
     boolean stored;
 
     /**
+     * The locked key if the intent consists of a single write, and otherwise null. Such intents are by far the most
+     * common ones in a large transaction, so they do without a map of their locks.
+     */
+    private final byte @Nullable [] onlyKey;
+
+    /** The locks of an intent that has no {@link #onlyKey}. */
+    private final Footprint locks;
+
+    /**
      * The key locks in key order. Only a request for a key range needs this map, so the first such request builds it.
      */
     private volatile @Nullable NavigableMap<byte[], Access> sortedKeys;
 
     HeldIntent(Intent intent, long version, boolean stored) {
         this.intent = intent;
-        this.locks = intent.footprint();
         this.version = version;
         this.stored = stored;
+        List<Command.Step> steps = intent.batch().steps();
+        boolean singleWrite =
+                intent.batch().requirements().isEmpty() && steps.size() == 1 && !(steps.get(0) instanceof Command.Get);
+        this.onlyKey = singleWrite ? steps.get(0).key() : null;
+        this.locks = singleWrite ? Footprint.NONE : intent.footprint();
     }
 
-    /** Returns the intent's locks on individual keys within a range. May be called from any thread. */
-    Stream<Access> keyLocksIn(KeyInterval range) {
+    /** Returns the intent's lock on an individual key, or null if there is none. Range locks are not considered. */
+    @Nullable
+    Access lockOn(ByteKey key) {
+        if (onlyKey != null) {
+            return Arrays.equals(onlyKey, key.bytes) ? Access.EXCLUSIVE : null;
+        }
+        return locks.keys().get(key);
+    }
+
+    /** Passes each key on which the intent holds an exclusive lock to the action. */
+    void forEachWriteLock(Consumer<byte[]> action) {
+        if (onlyKey != null) {
+            action.accept(onlyKey);
+            return;
+        }
+        locks.keys().forEach((key, access) -> {
+            if (access.exclusive()) {
+                action.accept(key.bytes);
+            }
+        });
+    }
+
+    /**
+     * Returns whether one of the intent's locks blocks a request for a key of the intent's slot.
+     *
+     * @param changes whether the request changes the key, in which case shared locks block the request too
+     */
+    boolean blocks(ByteKey key, boolean changes, long nowMillis) {
+        Access lock = lockOn(key);
+        if (lock != null && blocks(lock, changes, nowMillis)) {
+            return true;
+        }
+        for (Footprint.Range range : locks.ranges()) {
+            if (blocks(range.access(), changes, nowMillis) && range.keys().contains(key.bytes)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns whether one of the intent's locks blocks a request for a range of the intent's slot. */
+    boolean blocks(Footprint.Range request, long nowMillis) {
+        boolean changes = request.access().exclusive();
+        return keyLocksIn(request.keys()).anyMatch(lock -> blocks(lock, changes, nowMillis))
+                || locks.ranges().stream()
+                        .anyMatch(range -> blocks(range.access(), changes, nowMillis) && range.overlaps(request));
+    }
+
+    private static boolean blocks(Access lock, boolean changes, long nowMillis) {
+        return changes || lock.blocksReaders(nowMillis);
+    }
+
+    /** Returns the intent's locks on individual keys within a range. */
+    private Stream<Access> keyLocksIn(KeyInterval range) {
+        if (onlyKey != null) {
+            return range.contains(onlyKey) ? Stream.of(Access.EXCLUSIVE) : Stream.empty();
+        }
         NavigableMap<byte[], Access> sorted = sortedKeys;
         if (sorted == null) {
             sorted = new TreeMap<>(KeyInterval.order(false));

@@ -8,19 +8,17 @@ import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
-import io.elastickv.embedded.internal.servicestate.Footprint.Access;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * and pending writes that a transaction has prepared in one slot.
  *
  * <p>Most intents last only a few milliseconds, so a new intent is kept only on the heap. {@link #flush} writes the
- * intents to the store before a checkpoint, a backup, a split or a merge reads the store (ADR 0064). After a crash,
- * replaying the log creates the other intents again.
+ * intents to the store before a checkpoint, a backup, a consistent scan, a split or a merge reads the store (ADR 0064).
+ * After a crash, replaying the log creates the other intents again.
  *
  * <p>Any thread may look up the transaction that blocks a key or a range. All other methods must be called on the apply
  * thread.
@@ -42,28 +40,18 @@ import org.jspecify.annotations.Nullable;
  * timestamp in the shard's log, whichever is later.
  */
 public final class Intents {
-    private record KeyLock(Intent intent, Access access) {}
-
-    private record RangeLock(Intent intent, Footprint.Range range) {}
-
     /** The transactions that have intents in this shard. */
-    public final PreparedTransactions transactions = new PreparedTransactions();
+    public final PreparedTransactions transactions;
 
     private final SystemEntries entries;
+    private final IntentsBySlot intents;
     private final List<Consumer<Intent>> removalListeners = new ArrayList<>();
     private Consumer<byte[]> writeLockListener = key -> {};
 
-    /** The intents by slot. The lists are replaced, never changed. */
-    private final Map<Integer, List<HeldIntent>> intents = new ConcurrentHashMap<>();
-
-    /** The locks by key. The lists are replaced, never changed. */
-    private final Map<ByteKey, List<KeyLock>> keyLocks = new ConcurrentHashMap<>();
-
-    /** The range locks by slot. The lists are replaced, never changed. */
-    private final Map<Integer, List<RangeLock>> rangeLocks = new ConcurrentHashMap<>();
-
     public Intents(SystemEntries entries) {
         this.entries = entries;
+        this.intents = new IntentsBySlot(entries.firstSlot, entries.lastSlot);
+        this.transactions = new PreparedTransactions(entries.firstSlot);
         entries.keys(ReservedKeys.INTENT).forEach(key -> lock(new HeldIntent(entries.get(key, Intent::read), 0, true)));
     }
 
@@ -89,9 +77,13 @@ public final class Intents {
      * receives the key of L.
      */
     void onFenceReleased(Consumer<byte[]> listener) {
-        onRemoved(intent -> intent.batch().requirements().stream()
-                .filter(required -> required.condition() instanceof Precondition.Held)
-                .forEach(required -> listener.accept(required.key())));
+        onRemoved(intent -> {
+            for (Command.Requirement required : intent.batch().requirements()) {
+                if (required.condition() instanceof Precondition.Held) {
+                    listener.accept(required.key());
+                }
+            }
+        });
     }
 
     /** Sets the listener that receives each key on which an intent takes an exclusive lock. */
@@ -99,6 +91,7 @@ public final class Intents {
         writeLockListener = listener;
     }
 
+    /** Returns whether the shard has no intents, and thus no locks. May be called from any thread. */
     public boolean isEmpty() {
         return intents.isEmpty();
     }
@@ -121,26 +114,9 @@ public final class Intents {
     }
 
     private void lock(HeldIntent held) {
-        Intent intent = held.intent;
-        intents.merge(intent.slot(), List.of(held), Intents::concat);
-        transactions.add(intent);
-        Footprint footprint = held.locks;
-        footprint.keys().forEach((key, access) -> {
-            keyLocks.merge(key, List.of(new KeyLock(intent, access)), Intents::concat);
-            if (access.exclusive()) {
-                writeLockListener.accept(key.bytes);
-            }
-        });
-        if (!footprint.ranges().isEmpty()) {
-            List<RangeLock> locks = footprint.ranges().stream()
-                    .map(range -> new RangeLock(intent, range))
-                    .toList();
-            rangeLocks.merge(intent.slot(), locks, Intents::concat);
-        }
-    }
-
-    private static <T> List<T> concat(List<T> first, List<T> second) {
-        return Stream.concat(first.stream(), second.stream()).toList();
+        intents.add(held);
+        transactions.add(held.intent);
+        held.forEachWriteLock(writeLockListener);
     }
 
     public @Nullable Intent find(TransactionId id, int slot) {
@@ -149,7 +125,7 @@ public final class Intents {
     }
 
     private @Nullable HeldIntent held(TransactionId id, int slot) {
-        for (HeldIntent held : intents.getOrDefault(slot, List.of())) {
+        for (HeldIntent held : intents.in(slot)) {
             if (held.intent.id().equals(id)) {
                 return held;
             }
@@ -163,50 +139,29 @@ public final class Intents {
      */
     public void remove(Intent intent) {
         HeldIntent held = Objects.requireNonNull(held(intent.id(), intent.slot()), "the shard has no such intent");
-        TransactionId id = intent.id();
         if (held.stored) {
             entries.remove(keyOf(intent));
         }
-        intents.computeIfPresent(intent.slot(), (slot, all) -> without(all, other -> other == held));
+        intents.remove(held);
         transactions.remove(intent);
-        for (ByteKey key : held.locks.keys().keySet()) {
-            keyLocks.computeIfPresent(
-                    key, (same, all) -> without(all, lock -> lock.intent.id().equals(id)));
-        }
-        if (!held.locks.ranges().isEmpty()) {
-            rangeLocks.computeIfPresent(
-                    intent.slot(),
-                    (slot, all) -> without(all, lock -> lock.intent.id().equals(id)));
-        }
         removalListeners.forEach(listener -> listener.accept(intent));
-    }
-
-    /** Returns the items that do not meet the condition, or null if there are none. */
-    private static <T> @Nullable List<T> without(List<T> items, Predicate<T> condition) {
-        if (items.size() == 1) {
-            return condition.test(items.get(0)) ? null : items;
-        }
-        List<T> rest = items.stream().filter(condition.negate()).toList();
-        return rest.isEmpty() ? null : rest;
-    }
-
-    /** Returns whether any key or range is locked. May be called from any thread. */
-    public boolean hasLocks() {
-        return !keyLocks.isEmpty() || !rangeLocks.isEmpty();
     }
 
     /** Returns the oldest transaction that keeps a key from being read or changed, or null if there is none. */
     public @Nullable Blocker blocker(byte[] key, boolean changes, long nowMillis) {
-        return !hasLocks() || (rangeLocks.isEmpty() && !keyLocks.containsKey(new ByteKey(key)))
-                ? null
-                : oldest(holders(new ByteKey(key), changes, nowMillis), nowMillis);
+        return isEmpty() ? null : blocker(List.of(key), changes, nowMillis);
     }
 
     /** Returns the oldest transaction that keeps one of the keys from being read or changed, or null. */
     public @Nullable Blocker blocker(List<byte[]> keys, boolean changes, long nowMillis) {
-        return !hasLocks()
-                ? null
-                : oldest(keys.stream().flatMap(key -> holders(new ByteKey(key), changes, nowMillis)), nowMillis);
+        if (isEmpty()) {
+            return null;
+        }
+        List<Intent> holders = new ArrayList<>();
+        for (byte[] key : keys) {
+            addHolders(new ByteKey(key), changes, nowMillis, holders);
+        }
+        return oldest(holders, nowMillis);
     }
 
     /**
@@ -216,75 +171,42 @@ public final class Intents {
      * @param changes whether the caller wants to change the keys, in which case shared locks block the caller too
      */
     public @Nullable Blocker blocker(int slot, KeyInterval keys, boolean changes, long nowMillis) {
-        return !hasLocks()
-                ? null
-                : oldest(holders(new Footprint.Range(slot, keys, Access.of(changes)), nowMillis), nowMillis);
+        return isEmpty() ? null : blocker(Footprint.ofRange(null, slot, keys, changes), nowMillis);
     }
 
     /** Returns the oldest transaction that blocks a request, or null if there is none. Has no side effects. */
     public @Nullable Blocker blocker(Footprint request, long nowMillis) {
-        return intents.isEmpty() || !mayBeLocked(request) ? null : oldest(holders(request, nowMillis), nowMillis);
-    }
-
-    /** Returns false if it is quick to see that no lock concerns the request, which is the usual case. */
-    private boolean mayBeLocked(Footprint request) {
-        if (request.wholeShard() || !request.ranges().isEmpty() || !rangeLocks.isEmpty()) {
-            return true;
-        }
-        for (ByteKey key : request.keys().keySet()) {
-            if (keyLocks.containsKey(key)) {
-                return true;
-            }
-        }
-        return false;
+        return isEmpty() ? null : oldest(holders(request, nowMillis), nowMillis);
     }
 
     /** Returns every intent that blocks a request, possibly more than once. Has no side effects. */
     public Stream<Blocker> blockers(Footprint request, long nowMillis) {
-        return holders(request, nowMillis).map(intent -> intent.asBlocker(nowMillis));
+        return holders(request, nowMillis).stream().map(intent -> intent.asBlocker(nowMillis));
     }
 
-    private Stream<Intent> holders(Footprint request, long nowMillis) {
+    private List<Intent> holders(Footprint request, long nowMillis) {
         if (request.wholeShard()) {
-            return all().stream();
+            return all();
         }
-        return Stream.concat(
-                        request.keys().entrySet().stream()
-                                .flatMap(key ->
-                                        holders(key.getKey(), key.getValue().exclusive(), nowMillis)),
-                        request.ranges().stream().flatMap(range -> holders(range, nowMillis)))
-                .filter(intent -> !request.isOwnedBy(intent.id()));
-    }
-
-    private Stream<Intent> holders(ByteKey key, boolean changes, long nowMillis) {
-        Stream<Intent> ofKey = keyLocks.getOrDefault(key, List.of()).stream()
-                .filter(lock -> blocks(lock.access, changes, nowMillis))
-                .map(KeyLock::intent);
-        if (rangeLocks.isEmpty()) {
-            return ofKey;
+        List<Intent> holders = new ArrayList<>();
+        request.keys().forEach((key, access) -> addHolders(key, access.exclusive(), nowMillis, holders));
+        for (Footprint.Range range : request.ranges()) {
+            for (HeldIntent held : intents.in(range.slot())) {
+                if (held.blocks(range, nowMillis)) {
+                    holders.add(held.intent);
+                }
+            }
         }
-        return Stream.concat(
-                ofKey,
-                rangeLocks.getOrDefault(KeySlot.of(key.bytes), List.of()).stream()
-                        .filter(lock -> blocks(lock.range.access(), changes, nowMillis)
-                                && lock.range.keys().contains(key.bytes))
-                        .map(RangeLock::intent));
+        holders.removeIf(intent -> request.isOwnedBy(intent.id()));
+        return holders;
     }
 
-    private Stream<Intent> holders(Footprint.Range range, long nowMillis) {
-        boolean changes = range.access().exclusive();
-        return Stream.concat(
-                intents.getOrDefault(range.slot(), List.of()).stream()
-                        .filter(held ->
-                                held.keyLocksIn(range.keys()).anyMatch(lock -> blocks(lock, changes, nowMillis)))
-                        .map(held -> held.intent),
-                rangeLocks.getOrDefault(range.slot(), List.of()).stream()
-                        .filter(lock -> blocks(lock.range.access(), changes, nowMillis) && lock.range.overlaps(range))
-                        .map(RangeLock::intent));
-    }
-
-    private static boolean blocks(Access held, boolean changes, long nowMillis) {
-        return changes || held.blocksReaders(nowMillis);
+    private void addHolders(ByteKey key, boolean changes, long nowMillis, List<Intent> holders) {
+        for (HeldIntent held : intents.in(KeySlot.of(key.bytes))) {
+            if (held.blocks(key, changes, nowMillis)) {
+                holders.add(held.intent);
+            }
+        }
     }
 
     /** Returns the oldest transaction that blocks the command that is being applied, or null if there is none. */
@@ -298,12 +220,15 @@ public final class Intents {
      */
     @Nullable
     Blocker fencedBy(byte[] queueKey, Collection<Long> tokens) {
+        ByteKey key = new ByteKey(queueKey);
         return oldest(
-                keyLocks.getOrDefault(new ByteKey(queueKey), List.of()).stream()
-                        .map(KeyLock::intent)
+                intents.in(KeySlot.of(queueKey)).stream()
+                        .filter(held -> held.lockOn(key) != null)
+                        .map(held -> held.intent)
                         .filter(intent -> intent.batch().requirements().stream()
                                 .anyMatch(required -> required.condition() instanceof Precondition.Held held
-                                        && tokens.contains(held.token()))),
+                                        && tokens.contains(held.token())))
+                        .toList(),
                 entries.now());
     }
 
@@ -327,13 +252,13 @@ public final class Intents {
 
     private Collection<HeldIntent> inKeyOrder() {
         Map<ByteKey, HeldIntent> sorted = new TreeMap<>();
-        intents.values().forEach(ofSlot -> ofSlot.forEach(held -> sorted.put(new ByteKey(keyOf(held.intent)), held)));
+        intents.all().forEach(held -> sorted.put(new ByteKey(keyOf(held.intent)), held));
         return sorted.values();
     }
 
-    private static @Nullable Blocker oldest(Stream<Intent> holders, long nowMillis) {
-        return holders.min(Comparator.comparing(Intent::id))
-                .map(intent -> intent.asBlocker(nowMillis))
-                .orElse(null);
+    private static @Nullable Blocker oldest(List<Intent> holders, long nowMillis) {
+        return holders.isEmpty()
+                ? null
+                : Collections.min(holders, Comparator.comparing(Intent::id)).asBlocker(nowMillis);
     }
 }

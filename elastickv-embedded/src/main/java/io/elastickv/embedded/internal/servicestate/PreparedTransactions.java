@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.servicestate;
 
 import io.elastickv.embedded.internal.command.TransactionId;
+import java.util.BitSet;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,10 +21,14 @@ public final class PreparedTransactions {
     public static final class Prepared {
         public final Liveness liveness;
         private final TransactionId id;
-        private final Set<Integer> slots = new HashSet<>();
+        private final int firstSlot;
 
-        private Prepared(TransactionId id, long millis) {
+        /** The slots that have an intent of the transaction, counted from {@link #firstSlot}. */
+        private final BitSet slots = new BitSet();
+
+        private Prepared(TransactionId id, long millis, int firstSlot) {
             this.id = id;
+            this.firstSlot = firstSlot;
             this.liveness = Liveness.ofIntents(millis);
         }
 
@@ -33,12 +37,18 @@ public final class PreparedTransactions {
         }
 
         public List<Integer> slots() {
-            return slots.stream().sorted().toList();
+            return slots.stream().mapToObj(index -> firstSlot + index).toList();
         }
     }
 
+    private final int firstSlot;
     private final Map<TransactionId, Prepared> byId = new LinkedHashMap<>();
     private Supplier<Set<TransactionId>> blocking = Set::of;
+
+    /** @param firstSlot the shard's lowest slot */
+    PreparedTransactions(int firstSlot) {
+        this.firstSlot = firstSlot;
+    }
 
     /**
      * Sets the function with which {@link #blocking} finds the transactions that block other requests. The function
@@ -60,15 +70,18 @@ public final class PreparedTransactions {
     }
 
     void add(Intent intent) {
-        Prepared prepared = byId.computeIfAbsent(intent.id(), id -> new Prepared(id, intent.millis()));
-        prepared.slots.add(intent.slot());
+        Prepared prepared = byId.computeIfAbsent(intent.id(), id -> new Prepared(id, intent.millis(), firstSlot));
+        prepared.slots.set(intent.slot() - firstSlot);
         prepared.liveness.preparedAt(intent.millis());
     }
 
     void remove(Intent intent) {
         Prepared prepared = byId.get(intent.id());
-        if (prepared != null && prepared.slots.remove(intent.slot()) && prepared.slots.isEmpty()) {
-            byId.remove(intent.id());
+        if (prepared != null) {
+            prepared.slots.clear(intent.slot() - firstSlot);
+            if (prepared.slots.isEmpty()) {
+                byId.remove(intent.id());
+            }
         }
     }
 

@@ -53,7 +53,7 @@ final class QueryExecutor {
     }
 
     QueryResult execute(Query query, long readTimeMillis, boolean linearizable) {
-        if (!linearizable || !system.intents.hasLocks()) {
+        if (!linearizable || system.intents.isEmpty()) {
             return answer(query, readTimeMillis, linearizable);
         }
         long checkedMillis = Math.max(readTimeMillis, store.logTimeMillis());
