@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * A set of lock requests that can be searched for conflicts. For every key, the requests are kept in a separate queue
  * in arrival order. A search for a key therefore takes logarithmic time, even if many requests use the key. Not
  * thread-safe.
+ *
+ * <p>A few requests are kept outside the queues, and are compared directly in each search. Most sets never hold more
+ * requests than that, and creating a queue for each key of a large commit would cost far more than the comparisons.
  */
 final class FootprintIndex {
 
@@ -30,12 +33,19 @@ final class FootprintIndex {
         }
     }
 
+    private static final int MAX_UNQUEUED = 4;
+
+    private final List<LockRequest> unqueued = new ArrayList<>(MAX_UNQUEUED);
     private final NavigableMap<Long, LockRequest> all = new TreeMap<>();
     private final NavigableMap<byte[], KeyQueue> byKey = new TreeMap<>(KeyInterval.order(false));
     private final Map<Integer, NavigableMap<Long, LockRequest>> rangesBySlot = new HashMap<>();
     private final NavigableMap<Long, LockRequest> wholeShard = new TreeMap<>();
 
     void add(LockRequest request) {
+        if (unqueued.size() < MAX_UNQUEUED) {
+            unqueued.add(request);
+            return;
+        }
         Long sequence = request.sequence;
         all.put(sequence, request);
         if (request.footprint.wholeShard()) {
@@ -54,6 +64,9 @@ final class FootprintIndex {
     }
 
     void remove(LockRequest request) {
+        if (unqueued.remove(request)) {
+            return;
+        }
         Long sequence = request.sequence;
         all.remove(sequence);
         wholeShard.remove(sequence);
@@ -92,11 +105,19 @@ final class FootprintIndex {
     }
 
     private @Nullable LockRequest latest(LockRequest request, long before, Predicate<LockRequest> filter) {
-        if (all.isEmpty()) {
-            return null;
-        }
         Predicate<LockRequest> foreign = other -> !other.isOfSameAttempt(request) && filter.test(other);
         LockRequest found = null;
+        for (LockRequest other : unqueued) {
+            if (other.sequence < before
+                    && (found == null || other.sequence > found.sequence)
+                    && other.footprint.conflictsWith(request.footprint)
+                    && foreign.test(other)) {
+                found = other;
+            }
+        }
+        if (all.isEmpty()) {
+            return found;
+        }
         for (NavigableMap<Long, LockRequest> queue : conflictingQueues(request.footprint)) {
             found = later(found, queue, before, foreign);
         }
