@@ -29,7 +29,7 @@ import java.util.function.ToIntFunction;
  */
 final class Participants {
     /** The maximum size of a group of several parts, which is well below the size limit of a command. */
-    private static final int MAX_GROUP_BYTES = 16 << 20;
+    static final int MAX_GROUP_BYTES = 16 << 20;
 
     private Participants() {}
 

@@ -12,11 +12,10 @@ import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.command.TransactionResult;
 import io.elastickv.embedded.internal.common.Futures;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Supplier;
 
 /**
@@ -51,8 +50,11 @@ public final class TwoPhaseCommit {
     private final boolean perShard;
     private final long deadlineNanos;
 
-    /** The slots that have an intent or may get one. */
-    private final Set<Integer> prepared = new ConcurrentSkipListSet<>();
+    /** The encoded size of all parts. */
+    private final long bytes;
+
+    /** The slots that have an intent or may get one. Guarded by itself. */
+    private final BitSet prepared = new BitSet();
 
     /**
      * @param store a store that completes its futures on event loops
@@ -70,6 +72,7 @@ public final class TwoPhaseCommit {
         this.store = store;
         this.id = id;
         this.parts = parts;
+        this.bytes = parts.stream().mapToLong(ByteWriter::sizeOf).sum();
         this.perShard = perShard;
         this.deadlineNanos = deadlineNanos;
     }
@@ -87,7 +90,15 @@ public final class TwoPhaseCommit {
     }
 
     List<Integer> preparedSlots() {
-        return List.copyOf(prepared);
+        synchronized (prepared) {
+            return prepared.stream().boxed().toList();
+        }
+    }
+
+    private void setPrepared(List<Part> group, boolean value) {
+        synchronized (prepared) {
+            group.forEach(part -> prepared.set(part.slot(), value));
+        }
     }
 
     /**
@@ -108,9 +119,12 @@ public final class TwoPhaseCommit {
     }
 
     private List<List<Part>> group(List<Part> some) {
-        return perShard
-                ? Participants.intoCommands(store, some)
-                : some.stream().map(List::of).toList();
+        if (!perShard) {
+            return some.stream().map(List::of).toList();
+        }
+        return bytes <= Participants.MAX_GROUP_BYTES
+                ? Participants.byShard(store, some, Part::slot)
+                : Participants.intoCommands(store, some);
     }
 
     private Store inTime() {
@@ -126,7 +140,6 @@ public final class TwoPhaseCommit {
      * commands the work sends.
      */
     private <T> CompletableFuture<T> admitted(Supplier<CompletableFuture<T>> work) {
-        long bytes = parts.stream().mapToLong(ByteWriter::sizeOf).sum();
         return inTime().reserve((int) Math.min(bytes, Integer.MAX_VALUE))
                 .thenCompose(release -> Futures.guarded(() -> {
                             running.add(this, store);
@@ -169,18 +182,18 @@ public final class TwoPhaseCommit {
     }
 
     private CompletableFuture<CommandResult> prepareGroup(List<Part> group) {
-        if (group.stream().anyMatch(part -> ByteWriter.sizeOf(part) > MAX_INTENT_BYTES)) {
+        if (bytes > MAX_INTENT_BYTES && group.stream().anyMatch(part -> ByteWriter.sizeOf(part) > MAX_INTENT_BYTES)) {
             return CompletableFuture.failedFuture(ApiMapping.invalid("the transaction uses more than "
                     + MAX_INTENT_BYTES + " bytes in one slot; split it into smaller transactions"));
         }
-        group.forEach(part -> prepared.add(part.slot()));
+        setPrepared(group, true);
         TransactionCommand prepare = perShard
                 ? new TransactionCommand.PrepareSlots(id, group)
                 : new TransactionCommand.Prepare(
                         id, group.get(0).slot(), group.get(0).batch());
         return Participants.send(inTime(), prepare).thenApply(result -> {
             if (!isApplied(result)) {
-                group.forEach(part -> prepared.remove(part.slot()));
+                setPrepared(group, false);
             }
             return result;
         });
