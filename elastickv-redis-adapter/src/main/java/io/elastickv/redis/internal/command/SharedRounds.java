@@ -8,11 +8,15 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the work of several connections share one store operation, which is called a round. Only a limited number of
  * rounds run at a time. Work that arrives while the limit is reached waits for the next round. Thread-safe.
+ *
+ * <p>Clients often send their next commands as soon as they have the replies. If only one round runs at a time and the
+ * next round started at once, these clients would just miss that round, and each round would serve only half of the
+ * clients. The next round therefore waits briefly, until as much new work has arrived as the last round has answered.
  *
  * @param <T> the work of one connection
  * @param <R> the result of a round
@@ -39,12 +43,71 @@ final class SharedRounds<T, R> {
     /** The longest time for which a round delays the next round. A round can be stuck on an unavailable shard. */
     private static final long MAX_DELAY_MILLIS = 100;
 
+    /** A round waits for more work for at most this time, and for at most half the duration of the previous round. */
+    private static final long MAX_GATHERING_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    /** Starts the round that takes the place of a running round. Only the first call of {@link #run} has an effect. */
+    private final class Successor implements Runnable {
+        // Guarded by the enclosing instance.
+        private boolean started;
+        private int missingWork;
+        private @Nullable Future<?> timer;
+
+        /** Makes the successor start after the given time at the latest. */
+        void startWithin(long nanos) {
+            synchronized (SharedRounds.this) {
+                cancelTimer();
+                try {
+                    timer = started ? null : executor.schedule(this, nanos, TimeUnit.NANOSECONDS);
+                } catch (RejectedExecutionException closed) {
+                    // The adapter has closed its connections, so nobody waits for the work.
+                }
+            }
+        }
+
+        /** Makes the successor wait for new work. Returns false if the successor should not wait. */
+        boolean gather(int expectedWork) {
+            synchronized (SharedRounds.this) {
+                if (started || isRoundFull()) {
+                    return false;
+                }
+                missingWork = expectedWork;
+                gathering = this;
+                return true;
+            }
+        }
+
+        @Override
+        public void run() {
+            synchronized (SharedRounds.this) {
+                if (started) {
+                    return;
+                }
+                started = true;
+                gathering = null;
+                cancelTimer();
+            }
+            scheduleRound();
+        }
+
+        private void cancelTimer() {
+            if (timer != null) {
+                timer.cancel(false);
+            }
+        }
+    }
+
     private final Operation<T, R> operation;
     private final int maxRunning;
     private final ScheduledExecutorService executor;
 
     // Guarded by this.
     private final ArrayDeque<Waiting<T>> waiting = new ArrayDeque<>();
+    private long waitingKeys;
+    private long waitingBytes;
+
+    /** The next round if that round is waiting for more work, and otherwise null. */
+    private @Nullable Successor gathering;
 
     /** The number of rounds that are running or about to start. */
     private int running;
@@ -57,15 +120,26 @@ final class SharedRounds<T, R> {
 
     /** Adds work that uses the given numbers of keys and bytes to the next round that has room. */
     void submit(T work, int keys, long bytes) {
+        Runnable start = null;
         synchronized (this) {
             waiting.add(new Waiting<>(work, keys, bytes));
-            // If other work was already waiting, then a round is going to start and will take this work too.
-            if (running == maxRunning || waiting.size() > 1) {
-                return;
+            waitingKeys += keys;
+            waitingBytes += bytes;
+            if (gathering != null) {
+                start = --gathering.missingWork <= 0 || isRoundFull() ? gathering : null;
+            } else if (running < maxRunning && waiting.size() == 1) {
+                // If other work was already waiting, then a round is going to start and will take this work too.
+                running++;
+                start = this::scheduleRound;
             }
-            running++;
         }
-        scheduleRound();
+        if (start != null) {
+            start.run();
+        }
+    }
+
+    private boolean isRoundFull() {
+        return waitingKeys >= MAX_KEYS || waitingBytes >= MAX_BYTES;
     }
 
     /** Starts the round in a new task, so that an event loop can first read the commands of its other connections. */
@@ -82,13 +156,9 @@ final class SharedRounds<T, R> {
         if (round.isEmpty()) {
             return;
         }
-        AtomicBoolean followed = new AtomicBoolean();
-        Runnable startNext = () -> {
-            if (!followed.getAndSet(true)) {
-                scheduleRound();
-            }
-        };
-        Future<?> timer = executor.schedule(startNext, MAX_DELAY_MILLIS, TimeUnit.MILLISECONDS);
+        long startNanos = System.nanoTime();
+        Successor next = new Successor();
+        next.startWithin(TimeUnit.MILLISECONDS.toNanos(MAX_DELAY_MILLIS));
         CompletableFuture<R> outcome;
         try {
             outcome = operation.start(round);
@@ -96,6 +166,8 @@ final class SharedRounds<T, R> {
             outcome = CompletableFuture.failedFuture(failure);
         }
         Futures.whenDone(outcome, (result, failure) -> {
+            // The wait must begin before the replies are sent, or the first new work would not be counted.
+            boolean gathers = maxRunning == 1 && failure == null && next.gather(round.size());
             for (T work : round) {
                 if (failure == null) {
                     operation.succeeded(work, result);
@@ -103,8 +175,11 @@ final class SharedRounds<T, R> {
                     operation.failed(work, failure);
                 }
             }
-            timer.cancel(false);
-            startNext.run();
+            if (gathers) {
+                next.startWithin(Math.min(MAX_GATHERING_NANOS, (System.nanoTime() - startNanos) / 2));
+            } else {
+                next.run();
+            }
         });
     }
 
@@ -118,6 +193,8 @@ final class SharedRounds<T, R> {
             if (!round.isEmpty() && (keys > MAX_KEYS || bytes > MAX_BYTES)) {
                 break;
             }
+            waitingKeys -= next.keys;
+            waitingBytes -= next.bytes;
             round.add(waiting.remove().work);
         }
         if (round.isEmpty()) {
