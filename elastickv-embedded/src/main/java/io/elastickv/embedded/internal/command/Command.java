@@ -434,7 +434,7 @@ public sealed interface Command extends Encodable {
     }
 
     /** One step of an {@link AtomicBatch}. */
-    sealed interface Step extends Encodable {
+    sealed interface Step extends Encodable permits Put, Delete, IncrementOrCreate, Expire, Get, Patch {
 
         /** Returns the key that the step operates on. */
         byte[] key();
@@ -448,6 +448,7 @@ public sealed interface Command extends Encodable {
                 case 4 -> Expire.read(in);
                 case 24 -> IncrementOrCreate.read(in);
                 case 64 -> new Get(Fields.key(in));
+                case Patch.TYPE -> Patch.read(in);
                 default -> throw new MalformedMessageException("unknown step type " + type);
             };
         }

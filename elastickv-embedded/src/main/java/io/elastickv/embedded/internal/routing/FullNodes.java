@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.routing;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CoordinationCommand;
+import io.elastickv.embedded.internal.command.Patch;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.common.ReservedKeys;
@@ -91,6 +92,7 @@ public final class FullNodes {
             return !(put.condition() instanceof Precondition.ValueIs old && put.value().length < old.value().length);
         }
         return command instanceof Command.PutAll
+                || command instanceof Patch
                 || command instanceof CoordinationCommand.PutEphemeral
                 || command instanceof Command.Increment
                 || command instanceof Command.IncrementOrCreate;

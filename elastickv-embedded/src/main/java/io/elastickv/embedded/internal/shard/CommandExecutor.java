@@ -17,6 +17,7 @@ import io.elastickv.embedded.internal.command.CommandResult.Count;
 import io.elastickv.embedded.internal.command.CommandResult.Written;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.ExpiryRule;
+import io.elastickv.embedded.internal.command.Patch;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.RangeCommand;
 import io.elastickv.embedded.internal.command.StoredValue;
@@ -277,12 +278,16 @@ final class CommandExecutor {
                 return new BatchDone(false, List.of());
             }
         }
-        long returned = returnedBytes(now, slot, batch.steps());
+        List<Command.Step> steps = withoutPatches(now, slot, batch.steps());
+        if (steps == null) {
+            return new BatchDone(false, List.of());
+        }
+        long returned = returnedBytes(now, slot, steps);
         if (returned > CommandLimits.MAX_ANSWER_BYTES) {
             return new CommandResult.TooLarge(returned);
         }
-        List<Written> results = new ArrayList<>(batch.steps().size());
-        for (Command.Step step : batch.steps()) {
+        List<Written> results = new ArrayList<>(steps.size());
+        for (Command.Step step : steps) {
             if (step instanceof Put put) {
                 results.add(put(index, now, slot, put));
             } else if (step instanceof Delete delete) {
@@ -304,6 +309,22 @@ final class CommandExecutor {
             }
         }
         return new BatchDone(true, results);
+    }
+
+    /** Replaces each patch with the put that the patch stands for. Returns null if a patched key has changed. */
+    private @Nullable List<Command.Step> withoutPatches(long now, int slot, List<Command.Step> steps) {
+        List<Command.Step> replaced = null;
+        for (int i = 0; i < steps.size(); i++) {
+            if (steps.get(i) instanceof Patch patch) {
+                Put put = patch.toPut(unlessExpired(store.get(slot, patch.key()), now));
+                if (put == null) {
+                    return null;
+                }
+                replaced = replaced == null ? new ArrayList<>(steps) : replaced;
+                replaced.set(i, put);
+            }
+        }
+        return replaced == null ? steps : replaced;
     }
 
     private boolean isMet(long now, int slot, Command.Requirement requirement) {

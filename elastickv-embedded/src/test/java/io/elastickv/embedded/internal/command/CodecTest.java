@@ -160,6 +160,17 @@ class CodecTest {
                         List.of(
                                 new Command.Get(Samples.b("a")),
                                 new Command.Expire(Samples.b("b"), ExpiryChange.KEEP, ExpiryRule.IF_EARLIER))));
+        assertCommand(
+                "01 0000000000000000 00 00 00 07 00 01 41 0161 ac02e807 05 0178 8001 01",
+                new Command.AtomicBatch(
+                        List.of(),
+                        List.of(new Patch(
+                                Samples.b("a"),
+                                new Precondition.Unchanged(300, 1_000),
+                                5,
+                                Samples.b("x"),
+                                128,
+                                ExpiryChange.KEEP))));
         assertCommand("01 0000000000000000 00 00 00 08", new Command.Clear());
         assertCommand("01 0000000000000000 00 00 00 09 026e31", new Command.OpenSession("n1"));
         assertCommand("01 0000000000000000 00 00 00 0a 04", new Command.AdvanceTime(2));

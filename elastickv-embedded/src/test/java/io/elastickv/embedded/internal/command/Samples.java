@@ -95,6 +95,7 @@ final class Samples {
                         new Command.Put(b("a"), b("1"), Precondition.PRESENT, ExpiryChange.KEEP, true),
                         new Command.Delete(b("b"), Precondition.ALWAYS, false),
                         new Command.IncrementOrCreate(b("b"), -3, ExpiryChange.KEEP),
+                        new Patch(b("d"), new Precondition.Unchanged(3, 0), 100, b("x"), 200, ExpiryChange.KEEP),
                         new Command.Expire(b("c"), new ExpiryChange.After(5), ExpiryRule.IF_ANY))));
         commands.add(new Command.AtomicBatch(List.of(), List.of()));
         commands.add(new Command.Clear());

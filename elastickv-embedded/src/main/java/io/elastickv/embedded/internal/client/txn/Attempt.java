@@ -319,7 +319,7 @@ final class Attempt implements AutoCloseable {
             return Futures.guarded(() -> draft.reads.isCurrent(store.until(deadlineNanos)));
         }
         return Futures.guarded(() -> {
-            SlotBatches batches = draft.toBatches();
+            SlotBatches batches = draft.toBatches(store.isActive(ClusterVersion.THIRD));
             return coordinator.commit(batches, draft.allowedOnFullNode).thenApply(result -> {
                 boolean applied = TwoPhaseCommit.isApplied(result);
                 if (applied && locks != null) {

@@ -7,13 +7,16 @@ import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.command.ExpiryRule;
+import io.elastickv.embedded.internal.command.Patch;
 import io.elastickv.embedded.internal.command.Precondition;
+import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -180,18 +183,44 @@ final class Draft {
      * may be outdated, so the method also adds the condition that the key is still unwatched when the commit is
      * applied. If the key turns out to be watched, the commit fails, and the transaction's next attempt sends both
      * puts.
+     *
+     * @param withPatches whether the cluster supports steps that contain only the changed part of a value
      */
-    SlotBatches toBatches() {
+    SlotBatches toBatches(boolean withPatches) {
         SlotBatches batches = new SlotBatches();
         Set<Bytes> unwatched = new LinkedHashSet<>();
-        withoutOverwrittenPuts(key ->
-                        unwatched.contains(key) || isPage(key) || (isProbablyUnwatched.test(key) && unwatched.add(key)))
-                .forEach(batches::add);
+        Collection<Command.Step> needed = withoutOverwrittenPuts(
+                key -> unwatched.contains(key) || isPage(key) || (isProbablyUnwatched.test(key) && unwatched.add(key)));
+        Set<Bytes> patched = new HashSet<>();
+        for (Command.Step step : needed) {
+            Patch patch = withPatches && !readKeys.isEmpty() && batches.mayPatch(step.key()) ? toPatch(step) : null;
+            if (patch != null) {
+                patched.add(UnsafeBytes.wrap(patch.key()));
+            }
+            batches.add(patch != null ? patch : step);
+        }
         unwatched.forEach(key -> batches.require(UnsafeBytes.array(key), new Precondition.Unwatched()));
         systemWrites.forEach((key, write) -> batches.add(write.toStep(key)));
-        reads.requireUnchanged(readKeys, batches);
+        // A patch already requires its key to be unchanged.
+        reads.requireUnchanged(
+                patched.isEmpty()
+                        ? readKeys
+                        : readKeys.stream()
+                                .filter(key -> !patched.contains(key))
+                                .toList(),
+                batches);
         fences.forEach(batches::require);
         return batches;
+    }
+
+    /** Returns a patch that can replace the step, or null. Only a put of a key whose value was read can be replaced. */
+    private @Nullable Patch toPatch(Command.Step step) {
+        Bytes key = UnsafeBytes.wrap(step.key());
+        if (step instanceof Command.Put put && readKeys.contains(key)) {
+            StoredValue stored = reads.fetchedEntry(key);
+            return stored == null ? null : Patch.insteadOf(put, stored);
+        }
+        return null;
     }
 
     /**

@@ -107,6 +107,13 @@ final class ReadSet {
         return read != null ? read.value : Objects.requireNonNull(rangesOf(key)).use(UnsafeBytes.array(key));
     }
 
+    /** Returns the entry of a key that exists and was read on its own, including its value. Otherwise returns null. */
+    @Nullable
+    StoredValue fetchedEntry(Bytes key) {
+        RecordedRead.OfKey read = keys.get(key);
+        return read != null && read.isComplete() ? read.value : null;
+    }
+
     /** Returns the length of the value of a key that was read and exists. */
     int valueLength(Bytes key) {
         RecordedRead.OfKey read = keys.get(key);
@@ -257,7 +264,9 @@ final class ReadSet {
     }
 
     private static List<byte[]> distinctArrays(Collection<Bytes> wanted) {
-        return wanted.stream().distinct().map(UnsafeBytes::array).toList();
+        return wanted.size() == 1
+                ? List.of(UnsafeBytes.array(wanted.iterator().next()))
+                : wanted.stream().distinct().map(UnsafeBytes::array).toList();
     }
 
     private CompletableFuture<Boolean> readPlainly(Store store, Collection<Bytes> wanted, ReadConsistency consistency) {

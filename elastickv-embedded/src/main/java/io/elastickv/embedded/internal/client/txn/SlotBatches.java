@@ -20,10 +20,10 @@ import java.util.Map;
  *
  * <p>A key may have several steps, which run in order.
  *
- * <p>Increments and conditional writes are allowed only in the slot that records the commit (the primary slot). All
- * other slots are limited to plain puts and deletes, so that backups can be restored. A backup may be taken after a
- * transaction has committed, but before the other slots have applied its writes. The restore must then apply those
- * writes itself, and could not evaluate a condition because it does not know the versions of the keys.
+ * <p>Increments, patches and conditional writes are allowed only in the slot that records the commit (the primary
+ * slot). All other slots are limited to plain puts and deletes, so that backups can be restored. A backup may be taken
+ * after a transaction has committed, but before the other slots have applied its writes. The restore must then apply
+ * those writes itself, and could not evaluate a condition because it does not know the versions of the keys.
  */
 public final class SlotBatches {
     private final Map<Integer, Command.AtomicBatch> bySlot = new LinkedHashMap<>();
@@ -41,7 +41,12 @@ public final class SlotBatches {
 
     private Command.AtomicBatch ofSlot(byte[] key) {
         return bySlot.computeIfAbsent(
-                KeySlot.of(key), slot -> new Command.AtomicBatch(new ArrayList<>(), new ArrayList<>()));
+                KeySlot.of(key), slot -> new Command.AtomicBatch(new ArrayList<>(), new ArrayList<>(1)));
+    }
+
+    /** Returns whether a key is in the primary slot, or would determine that slot if the key were added next. */
+    boolean mayPatch(byte[] key) {
+        return bySlot.isEmpty() || bySlot.keySet().iterator().next() == KeySlot.of(key);
     }
 
     public void add(Command.Step step) {
