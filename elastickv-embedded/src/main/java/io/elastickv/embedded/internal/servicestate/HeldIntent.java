@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -58,6 +59,15 @@ final class HeldIntent {
             return Arrays.equals(onlyKey, key.bytes) ? Access.EXCLUSIVE : null;
         }
         return locks.keys().get(key);
+    }
+
+    /** Returns the individual keys on which the intent holds a lock. */
+    Set<ByteKey> lockedKeys() {
+        return onlyKey != null ? Set.of(new ByteKey(onlyKey)) : locks.keys().keySet();
+    }
+
+    boolean hasRangeLocks() {
+        return !locks.ranges().isEmpty();
     }
 
     /** Passes each key on which the intent holds an exclusive lock to the action. */

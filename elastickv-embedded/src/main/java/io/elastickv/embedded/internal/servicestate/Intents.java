@@ -125,12 +125,7 @@ public final class Intents {
     }
 
     private @Nullable HeldIntent held(TransactionId id, int slot) {
-        for (HeldIntent held : intents.in(slot)) {
-            if (held.intent.id().equals(id)) {
-                return held;
-            }
-        }
-        return null;
+        return intents.in(slot).find(id);
     }
 
     /**
@@ -191,7 +186,7 @@ public final class Intents {
         List<Intent> holders = new ArrayList<>();
         request.keys().forEach((key, access) -> addHolders(key, access.exclusive(), nowMillis, holders));
         for (Footprint.Range range : request.ranges()) {
-            for (HeldIntent held : intents.in(range.slot())) {
+            for (HeldIntent held : intents.in(range.slot()).all()) {
                 if (held.blocks(range, nowMillis)) {
                     holders.add(held.intent);
                 }
@@ -202,7 +197,7 @@ public final class Intents {
     }
 
     private void addHolders(ByteKey key, boolean changes, long nowMillis, List<Intent> holders) {
-        for (HeldIntent held : intents.in(KeySlot.of(key.bytes))) {
+        for (HeldIntent held : intents.in(KeySlot.of(key.bytes)).candidatesFor(key)) {
             if (held.blocks(key, changes, nowMillis)) {
                 holders.add(held.intent);
             }
@@ -222,7 +217,7 @@ public final class Intents {
     Blocker fencedBy(byte[] queueKey, Collection<Long> tokens) {
         ByteKey key = new ByteKey(queueKey);
         return oldest(
-                intents.in(KeySlot.of(queueKey)).stream()
+                intents.in(KeySlot.of(queueKey)).candidatesFor(key).stream()
                         .filter(held -> held.lockOn(key) != null)
                         .map(held -> held.intent)
                         .filter(intent -> intent.batch().requirements().stream()
