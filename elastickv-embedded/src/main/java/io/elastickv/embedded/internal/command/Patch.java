@@ -50,7 +50,7 @@ public record Patch(
 
     /**
      * Returns a patch that has the effect of an unconditional put, provided that the key still holds {@code stored}.
-     * Returns null if the values are too large or have too little in common.
+     * Returns null if the values are too large, are equal or have too little in common.
      */
     public static @Nullable Patch insteadOf(Command.Put put, StoredValue stored) {
         byte[] before = stored.value();
@@ -59,8 +59,12 @@ public record Patch(
         if (shorter < MIN_KEPT_BYTES || Math.max(before.length, after.length) > MAX_VALUE_BYTES) {
             return null;
         }
-        int mismatch = Arrays.mismatch(before, after);
-        int prefix = mismatch < 0 ? shorter : mismatch;
+        int prefix = Arrays.mismatch(before, after);
+        if (prefix < 0) {
+            // The values also look equal if an application has changed the array that it read, and has then put that
+            // array. An empty patch would lose the change.
+            return null;
+        }
         int suffix = commonSuffixLength(before, after, shorter - prefix);
         return prefix + suffix < MIN_KEPT_BYTES
                 ? null

@@ -27,6 +27,9 @@ final class PatchTest {
             byte[] after = new byte[before.length - (to - from) + inserted.length];
             ByteBuffer.wrap(after).put(before, 0, from).put(inserted).put(before, to, before.length - to);
             StoredValue stored = new StoredValue(before, 7, 9);
+            if (Arrays.equals(before, after)) {
+                continue;
+            }
 
             Patch patch = Patch.insteadOf(put(after), stored);
             Patch decoded = (Patch) ByteReader.decode("a step", ByteWriter.encode(patch), Command.Step::read);
@@ -40,7 +43,7 @@ final class PatchTest {
     @Test
     void aPatchFitsOnlyTheEntryThatItWasMadeFor() {
         byte[] value = new byte[100];
-        Patch patch = Patch.insteadOf(put(value), new StoredValue(value, 7, 9));
+        Patch patch = Patch.insteadOf(put(new byte[101]), new StoredValue(value, 7, 9));
 
         assertThat(patch.toPut(new StoredValue(value, 7, 9))).isNotNull();
         assertThat(patch.toPut(null)).isNull();
@@ -50,14 +53,16 @@ final class PatchTest {
     }
 
     @Test
-    void largeAndDissimilarValuesAreNotPatched() {
+    void largeEqualAndDissimilarValuesAreNotPatched() {
         byte[] largest = new byte[Patch.MAX_VALUE_BYTES];
         byte[] tooLarge = new byte[Patch.MAX_VALUE_BYTES + 1];
         byte[] different = new byte[Patch.MAX_VALUE_BYTES];
         Arrays.fill(different, (byte) 1);
 
-        assertThat(Patch.insteadOf(put(largest), new StoredValue(largest, 7, 0)))
+        assertThat(Patch.insteadOf(put(largest), new StoredValue(new byte[100], 7, 0)))
                 .isNotNull();
+        assertThat(Patch.insteadOf(put(largest), new StoredValue(largest, 7, 0)))
+                .isNull();
         assertThat(Patch.insteadOf(put(tooLarge), new StoredValue(largest, 7, 0)))
                 .isNull();
         assertThat(Patch.insteadOf(put(largest), new StoredValue(tooLarge, 7, 0)))
