@@ -192,6 +192,8 @@ final class AdapterSettings {
                 maxPipeline,
                 orderAcrossKeys,
                 maxUnreadBytes,
+                // The garbage collector may need twice the size of a large array, so half of the heap is too much.
+                Math.max(maxUnreadBytes, Runtime.getRuntime().maxMemory() / 3),
                 READ_PATIENCE,
                 new RequestParser.Limits(MAX_STRING_BYTES, MAX_ARGUMENTS, MAX_REQUEST_BYTES),
                 clock);

@@ -303,6 +303,9 @@ public final class RedisAdapter implements AutoCloseable {
          * buffer limit, such a client gets stuck: the adapter has stopped reading, and the client is still trying to
          * send. The adapter disconnects a stuck client after five minutes.
          *
+         * <p>The unread replies of all clients together may occupy a third of the maximum heap size, or this buffer
+         * limit if it is larger. Beyond that total, the adapter disconnects the slowest clients.
+         *
          * <p>The buffer limit does not cover values that the adapter is still fetching from the store. For each client,
          * up to {@link #maxPipeline} commands can be fetching values at the same time.
          *

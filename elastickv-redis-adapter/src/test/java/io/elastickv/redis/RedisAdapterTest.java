@@ -322,6 +322,10 @@ class RedisAdapterTest {
     }
 
     private static RedisServer.Config disconnectingAfter(Duration unread) {
+        return limitedTo(1 << 20, Long.MAX_VALUE, unread);
+    }
+
+    private static RedisServer.Config limitedTo(long clientBytes, long totalBytes, Duration unread) {
         return new RedisServer.Config(
                 "127.0.0.1",
                 0,
@@ -336,7 +340,8 @@ class RedisAdapterTest {
                 1,
                 512,
                 true,
-                1 << 20,
+                clientBytes,
+                totalBytes,
                 unread,
                 new RequestParser.Limits(1 << 20, 100, 1 << 20),
                 InstantSource.system());
@@ -370,6 +375,36 @@ class RedisAdapterTest {
                     })
                     .isInstanceOf(IOException.class);
             assertThat(other.command("STRLEN", "a")).isEqualTo(":100000\r\n");
+        }
+    }
+
+    @Test
+    void smallUnreadRepliesCountTowardTheLimitOfAllClients() throws Exception {
+        try (RedisServer server = new RedisServer(cluster.node(0), limitedTo(4 << 20, 6 << 20, Duration.ofHours(1)));
+                Warnings warnings = new Warnings();
+                RawClient first = new RawClient(server.address());
+                RawClient second = new RawClient(server.address());
+                RawClient other = new RawClient(server.address())) {
+            other.command("SET", "a", "v".repeat(8000));
+            first.send("GET a\r\n".repeat(3000));
+            second.send("GET a\r\n".repeat(3000));
+
+            assertThat(warnings.only()).contains("unread replies of all Redis clients exceeded 6291456 bytes");
+            await().until(() -> server.clients().size() == 2);
+            assertThat(other.command("STRLEN", "a")).isEqualTo(":8000\r\n");
+        }
+    }
+
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // A failure would block in a socket write.
+    void aWholePipelineMayBeSentBeforeReadingWhileMemoryIsScarce() throws Exception {
+        try (RedisServer server = new RedisServer(cluster.node(0), limitedTo(64 << 20, 1 << 20, Duration.ofHours(1)));
+                RawClient client = new RawClient(server.address())) {
+            String value = "v".repeat(8000);
+            client.send(RawClient.array("ECHO", value).repeat(5000));
+            for (int i = 0; i < 5000; i++) {
+                assertThat(client.reply()).isEqualTo("$8000\r\n" + value + "\r\n");
+            }
         }
     }
 

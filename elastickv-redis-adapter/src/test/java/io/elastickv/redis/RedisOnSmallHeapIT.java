@@ -8,13 +8,16 @@ import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.LocalCluster;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests that commands on large collections fail with an error instead of exhausting a heap of 128 MB. */
+/** Tests that neither commands on large collections nor slow readers exhaust a heap of 128 MB. */
 @Timeout(300)
 class RedisOnSmallHeapIT {
 
@@ -38,7 +41,7 @@ class RedisOnSmallHeapIT {
     }
 
     @Test
-    void largeResultsAreRefused() throws Exception {
+    void largeResultsDoNotExhaustTheHeap() throws Exception {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         Process server = new ProcessBuilder(List.of(
                         java,
@@ -50,7 +53,8 @@ class RedisOnSmallHeapIT {
                         Server.class.getName()))
                 .redirectErrorStream(true)
                 .start();
-        try (RawClient client = new RawClient(awaitPort(server))) {
+        int port = awaitPort(server);
+        try (RawClient client = new RawClient(port)) {
             client.command("SADD", "set", "m");
             assertThat(client.inline("SRANDMEMBER set -1000000")).startsWith("-ERR reply of more than");
 
@@ -67,10 +71,32 @@ class RedisOnSmallHeapIT {
             assertThat(client.inline("EXEC")).startsWith("-ERR transaction too large");
             assertThat(client.inline("LRANGE list 0 1")).startsWith("*2\r\n");
             assertThat(client.inline("DEL list")).isEqualTo(":1\r\n");
+
+            slowReadersLeaveRoomForOthers(client, port);
         } finally {
             server.getOutputStream().close();
             if (!server.waitFor(30, TimeUnit.SECONDS)) {
                 server.destroyForcibly();
+            }
+        }
+    }
+
+    /** Shares the server with the other checks, because starting a JVM is slow. */
+    private static void slowReadersLeaveRoomForOthers(RawClient client, int port) throws IOException {
+        client.inline("SETBIT bits 134217727 1");
+        List<Socket> readers = new ArrayList<>();
+        try {
+            for (int i = 0; i < 8; i++) {
+                Socket reader = new Socket(InetAddress.getLoopbackAddress(), port);
+                readers.add(reader);
+                reader.getOutputStream().write("GET bits\r\n".getBytes(UTF_8));
+                assertThat((char) reader.getInputStream().read()).isEqualTo('$');
+            }
+            assertThat(client.inline("GET bits").length()).isGreaterThan(16 << 20);
+            assertThat(readers.get(0).getInputStream().readAllBytes().length).isLessThan(16 << 20);
+        } finally {
+            for (Socket reader : readers) {
+                reader.close();
             }
         }
     }

@@ -351,9 +351,29 @@ public final class CommandRunner {
             keyBytes += key.length();
         }
         if (argument == null || argument.length() + keyBytes > Limits.MAX_VALUE_BYTES) {
-            return queue.run(keyBytes + replyBytes, timeout -> runHere(request, keys, timeout));
+            return queue.run(
+                    keyBytes + replyBytes, withRoomFor(replyBytes, timeout -> runHere(request, keys, timeout)));
         }
-        return queue.run(keyBytes + argument.length() + replyBytes, timeout -> call(request, keys, argument, timeout));
+        return queue.run(
+                keyBytes + argument.length() + replyBytes,
+                withRoomFor(replyBytes, timeout -> call(request, keys, argument, timeout)));
+    }
+
+    /** Makes a transaction wait for the memory of its reply, if the size is known. The wait counts as running time. */
+    private Function<Duration, CompletableFuture<Reply>> withRoomFor(
+            long replyBytes, Function<Duration, CompletableFuture<Reply>> transaction) {
+        if (replyBytes == 0) {
+            return transaction;
+        }
+        return timeout -> {
+            long startNanos = System.nanoTime();
+            return server.whenRoomForReply(replyBytes, timeout.dividedBy(2))
+                    .thenCompose(room -> transaction.apply(timeLeft(timeout, startNanos)));
+        };
+    }
+
+    private static Duration timeLeft(Duration timeout, long startNanos) {
+        return Duration.ofNanos(Math.max(timeout.toNanos() - (System.nanoTime() - startNanos), 1_000_000));
     }
 
     /** Returns a key for a request without keys. The slot is random, so such requests do not wait for each other. */
@@ -369,8 +389,7 @@ public final class CommandRunner {
                     if (!result.equals(DECLINED)) {
                         return CompletableFuture.completedFuture(ReplyCodec.decode(result));
                     }
-                    long leftNanos = timeout.toNanos() - (System.nanoTime() - startNanos);
-                    return runHere(request, keys, Duration.ofNanos(Math.max(leftNanos, 1_000_000)));
+                    return runHere(request, keys, timeLeft(timeout, startNanos));
                 });
     }
 

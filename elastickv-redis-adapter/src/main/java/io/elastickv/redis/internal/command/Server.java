@@ -71,6 +71,12 @@ public interface Server {
     /** Returns the maximum number of bytes buffered for a client that does not read its replies. */
     long maxUnreadBytes();
 
+    /**
+     * Returns a future that completes when a large reply should be built. The future is delayed briefly, and by at most
+     * {@code maxWait}, if unread replies occupy the memory that the new reply needs.
+     */
+    CompletableFuture<?> whenRoomForReply(long bytes, Duration maxWait);
+
     /** Returns how long a client that exceeds {@link #maxUnreadBytes()} may read nothing before it is disconnected. */
     Duration readTimeout();
 

@@ -35,6 +35,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     private @Nullable Session session;
     private @Nullable CommandPipeline pipeline;
     private @Nullable ReplyWriter writer;
+    private @Nullable ReplyBacklog backlog;
     /** The command that is waiting for {@code CLIENT PAUSE} to end. Later commands are not read in the meantime. */
     private byte @Nullable [][] held;
 
@@ -63,6 +64,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
         session = client;
         authenticated(client.authenticated());
         writer = new ReplyWriter(ctx.alloc(), this::send);
+        backlog = new ReplyBacklog(server, ctx, stalls, () -> execute(Objects.requireNonNull(pipeline)::drain));
         CommandTable table = server.table();
         pipeline = new CommandPipeline(
                 table,
@@ -71,6 +73,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
                 server.runner(),
                 server.units(),
                 this,
+                backlog,
                 server.maxCallsPerClient(),
                 server.maxUnreadBytes());
         if (!server.admit(client)) {
@@ -262,6 +265,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
         stalls.writabilityChanged();
         CommandPipeline commands = pipeline;
         if (commands != null && ctx.channel().isWritable()) {
+            Objects.requireNonNull(backlog).becameWritable();
             commands.writeReplies();
             commands.client().subscriber().sendMessages();
             resume();
@@ -276,11 +280,16 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
             server.remove(session);
             session.subscriber().close();
         }
-        if (pipeline != null && !pipeline.closing()) {
+        if (backlog != null) {
+            backlog.close();
+        }
+        if (pipeline != null) {
             // Execute the commands that were already received, because a client may disconnect without waiting for
             // replies.
             pipeline.writeReplies();
-            resume();
+            if (!pipeline.closing()) {
+                resume();
+            }
         }
         if (pipeline == null || pipeline.closing()) {
             received.release();

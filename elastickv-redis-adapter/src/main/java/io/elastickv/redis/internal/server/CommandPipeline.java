@@ -62,6 +62,7 @@ final class CommandPipeline {
     private final Session client;
     private final CommandRunner runner;
     private final Connection connection;
+    private final ReplyBacklog backlog;
     private final int maxCalls;
     private final long maxBytes;
 
@@ -79,8 +80,13 @@ final class CommandPipeline {
      * The memory, in bytes, occupied by commands that have not completed and by replies that have not been written yet.
      */
     private long heldBytes;
+    /** The part of {@link #heldBytes} that replies occupy. */
+    private long heldReplyBytes;
     /** The estimated size of a reply, based on recent replies. */
     private long expectedReplyBytes = 1024;
+
+    /** Whether accepted commands may be waiting to start until the client has read some replies. */
+    private boolean startsDelayed;
 
     private boolean draining;
     private boolean closing;
@@ -93,6 +99,7 @@ final class CommandPipeline {
             CommandRunner runner,
             @Nullable CommandUnits units,
             Connection connection,
+            ReplyBacklog backlog,
             int maxCalls,
             long maxBytes) {
         this.table = table;
@@ -101,6 +108,7 @@ final class CommandPipeline {
         this.runner = runner;
         this.schedule = units == null ? new KeySchedule(calls) : new SerialSchedule(units);
         this.connection = connection;
+        this.backlog = backlog;
         this.maxCalls = maxCalls;
         this.maxBytes = maxBytes;
     }
@@ -115,7 +123,7 @@ final class CommandPipeline {
 
     /**
      * Returns whether the connection should stop reading commands for now. Reading stops when either the commands in
-     * flight or the buffered bytes reach their limit.
+     * flight or the buffered bytes reach their limit, or when the adapter is short of memory for replies.
      *
      * <p>Many clients send all their commands before they read any reply. A completed command therefore no longer
      * counts toward the limit on commands in flight, even if its reply is unread. The reply still counts toward the
@@ -124,7 +132,16 @@ final class CommandPipeline {
     boolean full() {
         return unfinished >= maxCalls
                 || heldBytes > (client.authenticated() ? maxBytes : OutputLimits.UNAUTHENTICATED_HELD_BYTES)
-                || (unfinished > 0 && unfinished * expectedReplyBytes > maxBytes);
+                || (unfinished > 0 && unfinished * expectedReplyBytes > maxBytes)
+                || backlog.mustWait();
+    }
+
+    /**
+     * Returns whether accepted commands must wait until the client has read some replies. The size of a reply is
+     * unknown when its command is accepted, so the replies of the accepted commands alone could exhaust the heap.
+     */
+    private boolean mustDelayStarts() {
+        return (heldReplyBytes > maxBytes && !connection.writable()) || backlog.mustWait();
     }
 
     /** Returns whether an unfinished command, such as {@code BLPOP}, must end before the next is submitted. */
@@ -251,7 +268,8 @@ final class CommandPipeline {
         boolean more = true;
         while (more) {
             more = false;
-            while (schedule.startNext()) {
+            startsDelayed = mustDelayStarts();
+            while (!startsDelayed && schedule.startNext()) {
                 more = true;
             }
             PendingCall finished = ended.getAndSet(null);
@@ -291,6 +309,8 @@ final class CommandPipeline {
         unfinished--;
         long weight = reply.weight();
         call.replyBytes = CALL_BYTES + weight;
+        heldReplyBytes += call.replyBytes;
+        backlog.add(reply, call.replyBytes);
         expectedReplyBytes = Math.max(weight, expectedReplyBytes - (expectedReplyBytes >> 4));
         count(call, reply);
         if (waiting == call) {
@@ -331,11 +351,13 @@ final class CommandPipeline {
             calls.poll();
             Reply reply = first.reply;
             heldBytes -= first.replyBytes;
+            heldReplyBytes -= first.replyBytes;
             if (reply != null) {
                 if (!first.suppressed) {
                     connection.write(reply, first.resp3);
                     wrote = true;
                 }
+                backlog.written(reply, first.replyBytes);
             }
             if (first.afterReply != null) {
                 first.afterReply.run();
@@ -351,6 +373,11 @@ final class CommandPipeline {
         }
         if (wrote) {
             connection.flush();
+        }
+        backlog.report();
+        if (startsDelayed && !mustDelayStarts()) {
+            startsDelayed = false;
+            connection.execute(this::drain);
         }
     }
 }

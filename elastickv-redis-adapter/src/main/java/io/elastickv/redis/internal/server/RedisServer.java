@@ -63,6 +63,7 @@ public final class RedisServer implements Server, AutoCloseable {
      * The server's settings, which the adapter's builder has already validated.
      *
      * @param advertisedPort the port to advertise, or 0 to advertise the bound port
+     * @param maxTotalUnreadBytes the limit on the unread replies of all clients together
      * @param readTimeout how long a client that exceeds {@code maxUnreadBytes} may read nothing before it is
      *     disconnected
      */
@@ -81,6 +82,7 @@ public final class RedisServer implements Server, AutoCloseable {
             int maxCallsPerClient,
             boolean orderAcrossKeys,
             long maxUnreadBytes,
+            long maxTotalUnreadBytes,
             Duration readTimeout,
             RequestParser.Limits limits,
             InstantSource clock) {}
@@ -99,6 +101,7 @@ public final class RedisServer implements Server, AutoCloseable {
     private final ConcurrentNavigableMap<Long, ClientState> clients = new ConcurrentSkipListMap<>();
     private final AtomicBoolean closed = new AtomicBoolean();
     private final RefusalLog refusals = new RefusalLog(System::nanoTime);
+    private final ReplyMemory replyMemory;
     private final ExecutorService blocking;
     /**
      * Limits the number of concurrent TLS handshakes. A separate limit is needed, because a connection counts toward
@@ -128,6 +131,7 @@ public final class RedisServer implements Server, AutoCloseable {
             config.tls().check();
         }
         this.handshakes = new Semaphore(Math.max(BACKLOG, config.maxClients()));
+        this.replyMemory = new ReplyMemory(config.maxTotalUnreadBytes(), System::nanoTime);
         this.table = Commands.table(this);
         AdapterThreads threads = new AdapterThreads(node.name());
         this.blocking = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
@@ -283,6 +287,15 @@ public final class RedisServer implements Server, AutoCloseable {
     @Nullable
     CommandUnits units() {
         return units;
+    }
+
+    ReplyMemory replyMemory() {
+        return replyMemory;
+    }
+
+    @Override
+    public CompletableFuture<?> whenRoomForReply(long bytes, Duration maxWait) {
+        return replyMemory.whenRoomFor(bytes, maxWait.toNanos(), loops);
     }
 
     int maxCallsPerClient() {

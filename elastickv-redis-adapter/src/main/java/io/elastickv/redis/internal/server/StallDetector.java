@@ -77,7 +77,7 @@ final class StallDetector {
      *   <li>the number of bytes already sent from the first pending message
      * </ul>
      */
-    private List<Long> sent(Channel channel) {
+    List<Long> sent(Channel channel) {
         ChannelOutboundBuffer out = channel.unsafe().outboundBuffer();
         return out == null ? List.of() : List.of(writableTimes, out.totalPendingWriteBytes(), out.currentProgress());
     }

@@ -1,0 +1,197 @@
+package io.elastickv.redis.internal.server;
+
+import io.elastickv.redis.internal.resp.Reply;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits the memory that the unread replies of all clients of an adapter occupy. If the total exceeds the limit, the
+ * clients that have waited longest without taking a reply are disconnected. Thread-safe.
+ *
+ * <p>Many replies can share one array, for example if several clients read the same key. A large array therefore counts
+ * only once. Otherwise, clients would be disconnected although their replies occupy almost no memory.
+ */
+final class ReplyMemory {
+
+    /** The size from which a reply is counted on its own, and from which a shared array counts only once. */
+    static final int LARGE_BYTES = 16 * 1024;
+
+    /** How long a client may take to read a reply before {@link #whenRoomFor} no longer waits for the client. */
+    private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** The unread replies of one client. The fields are guarded by the {@code ReplyMemory}. */
+    static final class Account {
+        private final Runnable disconnect;
+        /** The number of times that each large array occurs in the client's replies. */
+        private final IdentityHashMap<byte[], Integer> arrays = new IdentityHashMap<>(2);
+
+        private long otherBytes;
+        private boolean closed;
+        /** The time at which the account last released memory or stopped being empty. */
+        private long sinceNanos;
+        /** Completes when the account next releases memory. Null if no read is waiting. */
+        private @Nullable CompletableFuture<Boolean> released;
+
+        /** @param disconnect closes the client's connection. The action may run on any thread and must not block. */
+        Account(Runnable disconnect) {
+            this.disconnect = disconnect;
+        }
+    }
+
+    private final long maxBytes;
+    private final LongSupplier nanoTime;
+
+    /** The number of accounts that contain each large array. */
+    private final IdentityHashMap<byte[], Integer> arrays = new IdentityHashMap<>();
+    /** The accounts that are not empty. The first account has waited longest without releasing anything. */
+    private final Set<Account> accounts = new LinkedHashSet<>();
+
+    private long totalBytes;
+    private volatile boolean scarce;
+
+    ReplyMemory(long maxBytes, LongSupplier nanoTime) {
+        this.maxBytes = maxBytes;
+        this.nanoTime = nanoTime;
+    }
+
+    long maxBytes() {
+        return maxBytes;
+    }
+
+    /** Returns whether more than half of the limit is in use. */
+    boolean isScarce() {
+        return scarce;
+    }
+
+    /**
+     * Returns a future that completes when a reply of the given size should be built. If the reply might not fit, the
+     * slowest client first gets a short time to read a reply. A burst of large reads therefore does not disconnect
+     * clients that read promptly, and a client that has stopped reading delays nobody for long.
+     *
+     * @param executor completes the future after a wait, so that dependent stages never run under this object's lock
+     */
+    synchronized CompletableFuture<?> whenRoomFor(long bytes, long maxWaitNanos, Executor executor) {
+        // The reply of the previous read may not have been counted yet, so there must be room for two replies.
+        if (accounts.isEmpty() || totalBytes + 2 * bytes <= maxBytes) {
+            return CompletableFuture.completedFuture(true);
+        }
+        Account slowest = accounts.iterator().next();
+        long leftNanos = GRACE_NANOS - (nanoTime.getAsLong() - slowest.sinceNanos);
+        if (leftNanos <= 0) {
+            return CompletableFuture.completedFuture(false);
+        }
+        if (slowest.released == null) {
+            slowest.released = new CompletableFuture<>();
+        }
+        return slowest.released
+                .copy()
+                .completeOnTimeout(false, Math.min(leftNanos, maxWaitNanos), TimeUnit.NANOSECONDS)
+                .thenRunAsync(() -> {}, executor);
+    }
+
+    /** Counts a large reply until {@link #remove} is called. */
+    void add(Account account, Reply reply) {
+        change(account, reply, 1);
+    }
+
+    /** Stops counting a large reply. */
+    void remove(Account account, Reply reply) {
+        change(account, reply, -1);
+    }
+
+    /** Counts memory that no other reply shares. A negative number of bytes releases memory. */
+    void adjust(Account account, long bytes) {
+        change(account, List.of(), Math.abs(bytes), Long.signum(bytes));
+    }
+
+    /** Releases everything in an account, and ignores later changes of the account. */
+    synchronized void close(Account account) {
+        account.closed = true;
+        account.arrays.keySet().forEach(array -> share(array, -1));
+        account.arrays.clear();
+        totalBytes -= account.otherBytes;
+        account.otherBytes = 0;
+        released(account);
+        scarce = totalBytes > maxBytes / 2;
+    }
+
+    /** Removes an account from its place in the order, and starts the reads that have waited for the account. */
+    private void released(Account account) {
+        accounts.remove(account);
+        if (account.released != null) {
+            account.released.complete(true);
+            account.released = null;
+        }
+    }
+
+    private void change(Account account, Reply reply, int sign) {
+        List<byte[]> large = new ArrayList<>(1);
+        long otherBytes = reply.weight() - collectLargeArrays(reply, large);
+        change(account, large, otherBytes, sign);
+    }
+
+    private synchronized void change(Account account, List<byte[]> large, long otherBytes, int sign) {
+        if (account.closed) {
+            return;
+        }
+        for (byte[] array : large) {
+            if (count(account.arrays, array, sign)) {
+                share(array, sign);
+            }
+        }
+        account.otherBytes += sign * otherBytes;
+        totalBytes += sign * otherBytes;
+        if (sign < 0) {
+            released(account); // The client is reading, so its account moves to the end.
+        }
+        if (account.otherBytes > 0 && accounts.add(account)) {
+            account.sinceNanos = nanoTime.getAsLong();
+        }
+        // A single client is limited by maxUnreadBytes instead, so that every reply can be read on its own.
+        while (totalBytes > maxBytes && accounts.size() > 1) {
+            Account slowest = accounts.iterator().next();
+            close(slowest);
+            slowest.disconnect.run();
+        }
+        scarce = totalBytes > maxBytes / 2;
+    }
+
+    private void share(byte[] array, int sign) {
+        if (count(arrays, array, sign)) {
+            totalBytes += (long) sign * array.length;
+        }
+    }
+
+    /** Adds 1 or -1 to the count of an array, and returns whether the array has entered or left the map. */
+    private static boolean count(IdentityHashMap<byte[], Integer> counts, byte[] array, int sign) {
+        int before = counts.getOrDefault(array, 0);
+        if (before + sign == 0) {
+            counts.remove(array);
+            return true;
+        }
+        counts.put(array, before + sign);
+        return before == 0;
+    }
+
+    /** Adds the large strings of a reply to a list, and returns their total length. */
+    private static long collectLargeArrays(Reply reply, List<byte[]> large) {
+        long bytes = 0;
+        if (reply instanceof Reply.Bulk bulk && bulk.bytes().length >= LARGE_BYTES) {
+            large.add(bulk.bytes());
+            bytes = bulk.bytes().length;
+        } else if (reply instanceof Reply.Array array) {
+            for (Reply item : array.items()) {
+                bytes += collectLargeArrays(item, large);
+            }
+        }
+        return bytes;
+    }
+}
