@@ -93,6 +93,27 @@ class RedisOnClusterIT extends RedisCommandsContract {
         }
     }
 
+    /** Every shard has one leader, so at least two of the three clients write through another node. */
+    @Test
+    void theLeaderUsesTheSizeThresholdsOfTheClientsNode() throws IOException {
+        try (RedisAdapter first = start(0);
+                RedisAdapter second = start(1);
+                RedisAdapter third = start(2)) {
+            for (RedisAdapter adapter : List.of(first, second, third)) {
+                try (RawClient client = new RawClient(adapter.address())) {
+                    client.inline("DEL fields");
+                    assertThat(client.inline("CONFIG SET hash-max-listpack-entries 2"))
+                            .isEqualTo("+OK\r\n");
+                    client.inline("HSET fields a 1 b 2");
+                    assertThat(client.inline("OBJECT ENCODING fields")).contains("listpack");
+                    client.inline("HSET fields c 3");
+                    assertThat(client.inline("OBJECT ENCODING fields")).contains("hashtable");
+                    client.inline("CONFIG SET hash-max-listpack-entries 512");
+                }
+            }
+        }
+    }
+
     /** Skips the replies to the queued commands, and returns the reply to EXEC. */
     private static String exec(RawClient client, int skipped) throws IOException {
         for (int i = 0; i < skipped; i++) {
