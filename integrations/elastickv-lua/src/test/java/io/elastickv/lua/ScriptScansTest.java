@@ -1,7 +1,9 @@
 package io.elastickv.lua;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -10,7 +12,7 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Pipeline;
 import redis.clients.jedis.Response;
 
-/** Tests {@code KEYS}, {@code SCAN} and {@code DBSIZE} in scripts. */
+/** Tests {@code KEYS}, {@code SCAN}, {@code DBSIZE} and {@code INFO} in scripts. */
 class ScriptScansTest {
 
     @Test
@@ -24,6 +26,22 @@ class ScriptScansTest {
             assertThat(client.eval("return redis.call('del', unpack(redis.call('keys', 'cached:*')))"))
                     .isEqualTo(100L);
             assertThat(client.keys("*cached*")).containsExactly("uncached");
+        }
+    }
+
+    @Test
+    void aScriptCanCallInfo() {
+        try (Jedis client = ScriptCluster.connect(0)) {
+            client.set("described", "value");
+
+            assertThat((String) client.eval("return redis.call('info', 'SERVER')"))
+                    .contains("redis_version:")
+                    .doesNotContain("# Keyspace");
+            // INFO leaves out the key counts if counting is slow.
+            String script = "redis.call('set', KEYS[1], 1) return redis.call('info')";
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() -> assertThat((String) client.eval(script, 1, "described"))
+                            .contains("redis_version:", "db0:keys="));
         }
     }
 

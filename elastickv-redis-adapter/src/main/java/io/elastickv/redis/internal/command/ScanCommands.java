@@ -147,7 +147,7 @@ final class ScanCommands {
         if (!all) {
             return internals.clear(space(call));
         }
-        return sizes(call, 1).thenCompose(sizes -> {
+        return sizes(call.runner(), 1).thenCompose(sizes -> {
             List<CompletableFuture<?>> cleared = new ArrayList<>();
             for (int index = 0; index < sizes.size(); index++) {
                 if (sizes.get(index) > 0) {
@@ -190,11 +190,11 @@ final class ScanCommands {
     }
 
     /** Counts the keys of the databases 1 to 15, and returns the counts after the given count for database 0. */
-    static CompletableFuture<List<Long>> sizes(Call call, long ofFirstDatabase) {
+    static CompletableFuture<List<Long>> sizes(CommandRunner runner, long ofFirstDatabase) {
         List<CompletableFuture<Long>> sizes = new ArrayList<>();
         sizes.add(CompletableFuture.completedFuture(ofFirstDatabase));
-        for (int index = 1; index < Databases.COUNT && call.runner().supportsCollections(); index++) {
-            sizes.add(internals(call).size(Databases.space(index)));
+        for (int index = 1; index < Databases.COUNT && runner.supportsCollections(); index++) {
+            sizes.add(runner.internals().size(Databases.space(index)));
         }
         return all(sizes);
     }

@@ -9,6 +9,8 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** Implements {@code INFO}, {@code TIME} and {@code WAIT}. */
 final class ServerCommands {
@@ -33,6 +35,7 @@ final class ServerCommands {
                 .tips("nondeterministic_output request_policy:all_shards response_policy:special")
                 .doc("Describes the adapter and its node.", "[section [section ...]]")
                 .alone()
+                .inScripts(this::infoInScript)
                 .does(this::info);
         table.add("time", 1)
                 .flags("loading stale fast")
@@ -57,24 +60,41 @@ final class ServerCommands {
     }
 
     private void info(Call call) {
+        List<String> sections = sections(call);
+        call.reply(keyCounts(sections), counts -> Reply.verbatim(info.text(sections, counts)));
+    }
+
+    /** Describes the node that runs the script. The key counts do not include the script's own changes. */
+    private Reply infoInScript(Invocation in) {
+        List<String> sections = sections(in);
+        List<Long> counts = keyCounts(sections)
+                .completeOnTimeout(List.of(), in.timeLeft().toNanos() / 2, TimeUnit.NANOSECONDS)
+                .join();
+        return Reply.verbatim(info.text(sections, counts));
+    }
+
+    private static List<String> sections(Arguments arguments) {
         List<String> sections = new ArrayList<>();
-        for (int i = 1; i < call.size(); i++) {
-            sections.add(Ascii.lower(call.raw(i)));
+        for (int i = 1; i < arguments.size(); i++) {
+            sections.add(Ascii.lower(arguments.raw(i)));
         }
+        return sections;
+    }
+
+    /** Returns the number of keys in each database, or an empty list if the numbers are not needed or not available. */
+    private CompletableFuture<List<Long>> keyCounts(List<String> sections) {
         if (!ServerInfo.wantsKeyspace(sections)) {
-            call.reply(Reply.verbatim(info.text(sections, List.of())));
-            return;
+            return CompletableFuture.completedFuture(List.of());
         }
         Duration timeout = server.timeout().compareTo(COUNT_TIMEOUT) < 0 ? server.timeout() : COUNT_TIMEOUT;
+        CommandRunner runner = server.runner();
         // Counting the keys fails if a shard has no quorum. The other INFO sections are especially useful during such
         // an outage, so reply without the key count.
-        call.reply(
-                call.store()
-                        .withTimeout(timeout)
-                        .size()
-                        .thenCompose(keys -> ScanCommands.sizes(call, keys))
-                        .exceptionally(failure -> List.of()),
-                sizes -> Reply.verbatim(info.text(sections, sizes)));
+        return runner.store()
+                .withTimeout(timeout)
+                .size()
+                .thenCompose(keys -> ScanCommands.sizes(runner, keys))
+                .exceptionally(failure -> List.of());
     }
 
     private static Reply time(long micros) {
