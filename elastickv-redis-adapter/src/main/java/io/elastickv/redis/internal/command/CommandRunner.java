@@ -57,6 +57,9 @@ public final class CommandRunner {
     /** The cluster version that introduced collections and hidden keys. */
     private static final int COLLECTIONS_VERSION = 3;
 
+    /** The expected size from which a reply waits for memory before it is built. */
+    private static final int LARGE_REPLY_BYTES = 1 << 20;
+
     private final Server server;
     private final CommandTable table;
 
@@ -359,10 +362,10 @@ public final class CommandRunner {
                 withRoomFor(replyBytes, timeout -> call(request, keys, argument, timeout)));
     }
 
-    /** Makes a transaction wait for the memory of its reply, if the size is known. The wait counts as running time. */
+    /** Makes a transaction wait for the memory of its reply, if the reply is large. The wait uses up the timeout. */
     private Function<Duration, CompletableFuture<Reply>> withRoomFor(
             long replyBytes, Function<Duration, CompletableFuture<Reply>> transaction) {
-        if (replyBytes == 0) {
+        if (replyBytes < LARGE_REPLY_BYTES) {
             return transaction;
         }
         return timeout -> {

@@ -37,8 +37,10 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentNavigableMap;
@@ -295,7 +297,13 @@ public final class RedisServer implements Server, AutoCloseable {
 
     @Override
     public CompletableFuture<?> whenRoomForReply(long bytes, Duration maxWait) {
-        return replyMemory.whenRoomFor(bytes, maxWait.toNanos(), loops);
+        // A busy event loop may not have counted the earlier replies yet, so let every loop catch up first.
+        List<CompletableFuture<?>> caughtUp = new ArrayList<>();
+        loops.forEach(loop -> caughtUp.add(CompletableFuture.runAsync(() -> {}, loop)));
+        return CompletableFuture.allOf(caughtUp.toArray(CompletableFuture<?>[]::new))
+                .thenCompose(counted -> replyMemory.whenRoomFor(bytes))
+                .completeOnTimeout(false, maxWait.toNanos(), TimeUnit.NANOSECONDS)
+                .thenRunAsync(() -> {}, loops);
     }
 
     int maxCallsPerClient() {

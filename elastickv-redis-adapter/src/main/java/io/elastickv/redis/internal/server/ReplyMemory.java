@@ -7,10 +7,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the memory that the unread replies of all clients of an adapter occupy. If the total exceeds the limit, the
@@ -37,14 +35,14 @@ final class ReplyMemory {
         private boolean closed;
         /** The time at which the account last released memory or stopped being empty. */
         private long sinceNanos;
-        /** Completes when the account next releases memory. Null if no read is waiting. */
-        private @Nullable CompletableFuture<Boolean> released;
 
         /** @param disconnect closes the client's connection. The action may run on any thread and must not block. */
         Account(Runnable disconnect) {
             this.disconnect = disconnect;
         }
     }
+
+    private record WaitingRead(long bytes, CompletableFuture<Boolean> room) {}
 
     private final long maxBytes;
     private final LongSupplier nanoTime;
@@ -53,6 +51,8 @@ final class ReplyMemory {
     private final IdentityHashMap<byte[], Integer> arrays = new IdentityHashMap<>();
     /** The accounts that are not empty. The first account has waited longest without releasing anything. */
     private final Set<Account> accounts = new LinkedHashSet<>();
+
+    private final List<WaitingRead> waiting = new ArrayList<>();
 
     private long totalBytes;
     private volatile boolean scarce;
@@ -72,15 +72,14 @@ final class ReplyMemory {
     }
 
     /**
-     * Returns a future that completes when a reply of the given size should be built. If the reply might not fit, the
-     * slowest client first gets a short time to read a reply. A burst of large reads therefore does not disconnect
+     * Returns a future that completes when a reply of the given size should be built. If the reply would not fit, the
+     * other clients first get a short time to read replies. A burst of large reads therefore does not disconnect
      * clients that read promptly, and a client that has stopped reading delays nobody for long.
      *
-     * @param executor completes the future after a wait, so that dependent stages never run under this object's lock
+     * <p>The future may complete while this object is locked, so the caller must build the reply in another task.
      */
-    synchronized CompletableFuture<?> whenRoomFor(long bytes, long maxWaitNanos, Executor executor) {
-        // The reply of the previous read may not have been counted yet, so there must be room for two replies.
-        if (accounts.isEmpty() || totalBytes + 2 * bytes <= maxBytes) {
+    synchronized CompletableFuture<Boolean> whenRoomFor(long bytes) {
+        if (hasRoomFor(bytes)) {
             return CompletableFuture.completedFuture(true);
         }
         Account slowest = accounts.iterator().next();
@@ -88,13 +87,9 @@ final class ReplyMemory {
         if (leftNanos <= 0) {
             return CompletableFuture.completedFuture(false);
         }
-        if (slowest.released == null) {
-            slowest.released = new CompletableFuture<>();
-        }
-        return slowest.released
-                .copy()
-                .completeOnTimeout(false, Math.min(leftNanos, maxWaitNanos), TimeUnit.NANOSECONDS)
-                .thenRunAsync(() -> {}, executor);
+        CompletableFuture<Boolean> room = new CompletableFuture<>();
+        waiting.add(new WaitingRead(bytes, room));
+        return room.completeOnTimeout(false, leftNanos, TimeUnit.NANOSECONDS);
     }
 
     /** Counts a large reply until {@link #remove} is called. */
@@ -119,17 +114,17 @@ final class ReplyMemory {
         account.arrays.clear();
         totalBytes -= account.otherBytes;
         account.otherBytes = 0;
-        released(account);
-        scarce = totalBytes > maxBytes / 2;
+        accounts.remove(account);
+        totalChanged();
     }
 
-    /** Removes an account from its place in the order, and starts the reads that have waited for the account. */
-    private void released(Account account) {
-        accounts.remove(account);
-        if (account.released != null) {
-            account.released.complete(true);
-            account.released = null;
-        }
+    private void totalChanged() {
+        scarce = totalBytes > maxBytes / 2;
+        waiting.removeIf(read -> read.room().isDone() || (hasRoomFor(read.bytes()) && read.room().complete(true)));
+    }
+
+    private boolean hasRoomFor(long bytes) {
+        return totalBytes == 0 || totalBytes + bytes <= maxBytes;
     }
 
     private void change(Account account, Reply reply, int sign) {
@@ -150,7 +145,7 @@ final class ReplyMemory {
         account.otherBytes += sign * otherBytes;
         totalBytes += sign * otherBytes;
         if (sign < 0) {
-            released(account); // The client is reading, so its account moves to the end.
+            accounts.remove(account); // The client is reading, so its account moves to the end.
         }
         if (account.otherBytes > 0 && accounts.add(account)) {
             account.sinceNanos = nanoTime.getAsLong();
@@ -161,7 +156,7 @@ final class ReplyMemory {
             close(slowest);
             slowest.disconnect.run();
         }
-        scarce = totalBytes > maxBytes / 2;
+        totalChanged();
     }
 
     private void share(byte[] array, int sign) {

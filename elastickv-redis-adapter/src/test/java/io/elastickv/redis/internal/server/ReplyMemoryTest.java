@@ -30,7 +30,7 @@ class ReplyMemoryTest {
     }
 
     private CompletableFuture<?> room() {
-        return memory.whenRoomFor(REPLY_BYTES, Long.MAX_VALUE, Runnable::run);
+        return memory.whenRoomFor(REPLY_BYTES);
     }
 
     @Test
@@ -81,14 +81,16 @@ class ReplyMemoryTest {
     @Test
     void aLargeReadWaitsForAClientOnlyUntilTheClientCountsAsStalled() {
         Reply read = large();
-        ReplyMemory.Account account = client("client", read, large(), large());
+        ReplyMemory.Account account = client("client", read, read, large(), large());
         // Move the clock back, so that the wait cannot time out during the test.
         nowNanos -= TimeUnit.HOURS.toNanos(1);
         CompletableFuture<?> waiting = room();
+        memory.remove(account, read);
         assertThat(waiting).isNotDone();
         memory.remove(account, read);
         assertThat(waiting).isDone();
 
+        memory.add(account, large());
         nowNanos += TimeUnit.SECONDS.toNanos(1);
         assertThat(room()).isDone();
     }
