@@ -13,11 +13,19 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests that neither commands on large collections nor slow readers exhaust a heap of 128 MB. */
+/** Tests that commands on large collections, slow readers and many writers do not exhaust a heap of 128 MB. */
 @Timeout(300)
 class RedisOnSmallHeapIT {
 
@@ -73,6 +81,8 @@ class RedisOnSmallHeapIT {
             assertThat(client.inline("DEL list")).isEqualTo(":1\r\n");
 
             slowReadersLeaveRoomForOthers(client, port);
+            client.inline("DEL bits");
+            pipelinesThatTogetherExceedTheHeapAreWritten(client, port);
         } finally {
             server.getOutputStream().close();
             if (!server.waitFor(30, TimeUnit.SECONDS)) {
@@ -98,6 +108,39 @@ class RedisOnSmallHeapIT {
             for (Socket reader : readers) {
                 reader.close();
             }
+        }
+    }
+
+    /** The pipelines wait in the sockets during a pause, so that the adapter finds them all at once. */
+    private static void pipelinesThatTogetherExceedTheHeapAreWritten(RawClient client, int port) throws Exception {
+        int clients = 200;
+        int commands = 40;
+        byte[] pipeline = IntStream.range(0, commands)
+                .mapToObj(i -> "SET key" + i + " " + "x".repeat(20_000) + "\r\n")
+                .collect(Collectors.joining())
+                .getBytes(UTF_8);
+        client.inline("CLIENT PAUSE 200000 WRITE");
+        CountDownLatch connected = new CountDownLatch(clients);
+        Callable<String> writer = () -> {
+            try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+                socket.setSoTimeout((int) SharedNode.TIMEOUT.toMillis());
+                connected.countDown();
+                socket.getOutputStream().write(pipeline);
+                return new String(socket.getInputStream().readNBytes(commands * "+OK\r\n".length()), UTF_8);
+            }
+        };
+        ExecutorService threads = Executors.newFixedThreadPool(clients);
+        try {
+            List<Future<String>> replies =
+                    Stream.generate(() -> threads.submit(writer)).limit(clients).toList();
+            assertThat(connected.await(SharedNode.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+                    .isTrue();
+            client.inline("CLIENT UNPAUSE");
+            for (Future<String> ofClient : replies) {
+                assertThat(ofClient.get()).isEqualTo("+OK\r\n".repeat(commands));
+            }
+        } finally {
+            threads.shutdownNow();
         }
     }
 

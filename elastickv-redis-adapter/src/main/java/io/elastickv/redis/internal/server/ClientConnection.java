@@ -74,6 +74,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
                 server.units(),
                 this,
                 backlog,
+                server.requestMemory().newAccount(),
                 server.maxCallsPerClient(),
                 server.maxUnreadBytes());
         if (!server.admit(client)) {

@@ -63,6 +63,7 @@ final class CommandPipeline {
     private final CommandRunner runner;
     private final Connection connection;
     private final ReplyBacklog backlog;
+    private final RequestMemory.Account requests;
     private final int maxCalls;
     private final long maxBytes;
 
@@ -100,6 +101,7 @@ final class CommandPipeline {
             @Nullable CommandUnits units,
             Connection connection,
             ReplyBacklog backlog,
+            RequestMemory.Account requests,
             int maxCalls,
             long maxBytes) {
         this.table = table;
@@ -109,6 +111,7 @@ final class CommandPipeline {
         this.schedule = units == null ? new KeySchedule(calls) : new SerialSchedule(units);
         this.connection = connection;
         this.backlog = backlog;
+        this.requests = requests;
         this.maxCalls = maxCalls;
         this.maxBytes = maxBytes;
     }
@@ -123,7 +126,7 @@ final class CommandPipeline {
 
     /**
      * Returns whether the connection should stop reading commands for now. Reading stops when either the commands in
-     * flight or the buffered bytes reach their limit, or when the adapter is short of memory for replies.
+     * flight or the buffered bytes reach their limit, or when the adapter is short of memory for commands or replies.
      *
      * <p>Many clients send all their commands before they read any reply. A completed command therefore no longer
      * counts toward the limit on commands in flight, even if its reply is unread. The reply still counts toward the
@@ -133,6 +136,7 @@ final class CommandPipeline {
         return unfinished >= maxCalls
                 || heldBytes > (client.authenticated() ? maxBytes : OutputLimits.UNAUTHENTICATED_HELD_BYTES)
                 || (unfinished > 0 && unfinished * expectedReplyBytes > maxBytes)
+                || requests.mustWait()
                 || backlog.mustWait();
     }
 
@@ -173,6 +177,7 @@ final class CommandPipeline {
             call.fail(error);
         }
         heldBytes += call.requestBytes();
+        requests.add(call.requestBytes());
         draining = wasDraining;
     }
 
@@ -324,7 +329,9 @@ final class CommandPipeline {
                 call.closeAfter = true;
             }
         }
-        heldBytes += call.replyBytes - call.release();
+        long requestBytes = call.release();
+        requests.add(-requestBytes);
+        heldBytes += call.replyBytes - requestBytes;
     }
 
     private void count(PendingCall call, Reply reply) {

@@ -103,6 +103,8 @@ public final class RedisServer implements Server, AutoCloseable {
     private final ConcurrentNavigableMap<Long, ClientState> clients = new ConcurrentSkipListMap<>();
     private final AtomicBoolean closed = new AtomicBoolean();
     private final RefusalLog refusals = new RefusalLog(System::nanoTime);
+    private final RequestMemory requestMemory =
+            new RequestMemory(Runtime.getRuntime().maxMemory() / 16);
     private final ReplyMemory replyMemory;
     private final ExecutorService blocking;
     /**
@@ -289,6 +291,10 @@ public final class RedisServer implements Server, AutoCloseable {
     @Nullable
     CommandUnits units() {
         return units;
+    }
+
+    RequestMemory requestMemory() {
+        return requestMemory;
     }
 
     ReplyMemory replyMemory() {
