@@ -83,7 +83,8 @@ final class ReplyBacklog {
             List<Reply> sending = List.copyOf(written);
             written.clear();
             // An encrypted reply is a copy, even if the original is shared with other replies.
-            long copyBytes = server.tls() ? sending.stream().mapToLong(Reply::weight).sum() : 0;
+            long copyBytes =
+                    server.tls() ? sending.stream().mapToLong(Reply::weight).sum() : 0;
             if (copyBytes > 0) {
                 sending.forEach(reply -> memory.remove(account, reply));
                 memory.adjust(account, copyBytes);

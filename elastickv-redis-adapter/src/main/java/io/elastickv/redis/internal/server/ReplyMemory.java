@@ -120,7 +120,8 @@ final class ReplyMemory {
 
     private void totalChanged() {
         scarce = totalBytes > maxBytes / 2;
-        waiting.removeIf(read -> read.room().isDone() || (hasRoomFor(read.bytes()) && read.room().complete(true)));
+        waiting.removeIf(read ->
+                read.room().isDone() || (hasRoomFor(read.bytes()) && read.room().complete(true)));
     }
 
     private boolean hasRoomFor(long bytes) {
