@@ -30,6 +30,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -50,6 +52,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ServicesChaosIT {
     private static final int SIZE = 5;
     private static final long EPOCH_NANOS = 15_000_000_000L;
+
+    /** Matches an error in a node's log, and up to 40 following lines that do not start with the time. */
+    private static final Pattern ERROR_WITH_STACK_TRACE =
+            Pattern.compile("^.* ERROR .*(\\n(?!\\d\\d:).*){0,40}", Pattern.MULTILINE);
 
     @TempDir
     Path directory;
@@ -89,7 +95,7 @@ final class ServicesChaosIT {
                 "Leases # queue.holders.containsKey(token) # queue.holders.ceilingKey(token) != null # was written twice",
                 "LockQueue # heldPermits += sign # heldPermits += 0 * sign # two holders",
                 "ChangeLog # position.compareTo(reached) > 0 # position.version() > reached.version() + 1 # never seen",
-                "Intents # changes || held.blocksReaders # changes && held.blocksReaders # not serializable"
+                "HeldIntent # changes || lock.blocksReaders # changes && lock.blocksReaders # not serializable"
             })
     @BuiltInEngineOnly("reads the sources of this module")
     void aPlantedBugIsFound(String type, String right, String wrong, String finding) throws Exception {
@@ -184,10 +190,10 @@ final class ServicesChaosIT {
             violations.addAll(workload.stopAndCheck());
         }
         for (int i = 0; i < size; i++) {
-            cluster.member(i)
-                    .output()
-                    .lines()
-                    .filter(line -> line.contains(" ERROR "))
+            ERROR_WITH_STACK_TRACE
+                    .matcher(cluster.member(i).output())
+                    .results()
+                    .map(MatchResult::group)
                     .limit(3)
                     .forEach(violations::add);
         }
