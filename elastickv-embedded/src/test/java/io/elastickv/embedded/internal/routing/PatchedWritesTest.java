@@ -60,11 +60,13 @@ final class PatchedWritesTest {
 
         store.transact(tx -> {
             increment(tx, FIRST);
+            increment(tx, SECOND);
+            // The concurrent write comes after the last read, so that only the commit can detect the conflict.
             if (runs.incrementAndGet() == 1) {
                 tx.put(Bytes.utf8("{a}:of the first run"), FIRST);
                 CompletableFuture.runAsync(() -> store.put(FIRST, value(9, 5))).join();
             }
-            return increment(tx, SECOND);
+            return true;
         });
 
         assertThat(runs).hasValue(2);
