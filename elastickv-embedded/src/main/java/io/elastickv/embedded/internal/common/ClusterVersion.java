@@ -17,11 +17,15 @@ public final class ClusterVersion {
     /** The cluster version of the second release, commit 385b628a. */
     public static final int SECOND = 2;
 
-    /** The cluster version of the commands and formats that were added after the second release. */
+    /** The cluster version of the third release, commit d1ad5c86. */
     public static final int THIRD = 3;
 
+    /** The cluster version of the commands and formats that were added after the third release. */
+    public static final int FOURTH = 4;
+
     /** The name of the release that introduced each cluster version, starting with {@link #FIRST}. */
-    private static final List<String> RELEASES = List.of("the first release", "0.1", "the third release");
+    private static final List<String> RELEASES =
+            List.of("the first release", "0.1", "the third release", "the fourth release");
 
     /** The newest cluster version that this library supports. */
     public static final int CURRENT = RELEASES.size();
