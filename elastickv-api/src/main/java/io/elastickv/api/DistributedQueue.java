@@ -62,8 +62,10 @@ public interface DistributedQueue<T> {
     /** A running consumer, as returned by {@link #listen}. */
     interface Listener extends AutoCloseable {
         /**
-         * Stops receiving messages, and waits for the running handlers for at most the node's request timeout. If a
-         * handler calls this method, the method does not wait. Closing a listener again has no further effect.
+         * Stops receiving messages, and returns to the queue the messages that have not reached the handler. Those
+         * deliveries do not count toward the delivery limit. Then waits for the running handlers for at most the node's
+         * request timeout. If a handler calls this method, the method does not wait for the handlers. Closing a
+         * listener again has no further effect.
          */
         @Override
         void close();
@@ -104,6 +106,20 @@ public interface DistributedQueue<T> {
      * @throws InvalidRequestException if the delay is negative
      */
     DistributedQueue<T> withRetryDelay(Duration delay);
+
+    /**
+     * Returns a view of this queue whose listeners extend the visibility timeout of a message for at most the given
+     * time after they have received the message. The default is one hour. Once this time has passed, the visibility
+     * timeout runs out, so that another consumer can take over the message of a handler that hangs.
+     *
+     * @param time the maximum handling time; zero turns the extensions off
+     * @return the view
+     * @throws InvalidRequestException if the time is negative
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default DistributedQueue<T> withMaxHandlingTime(Duration time) {
+        throw new UnsupportedOperationException("withMaxHandlingTime");
+    }
 
     /**
      * Adds a message to the end of this queue.
@@ -196,8 +212,9 @@ public interface DistributedQueue<T> {
      *
      * <p>The handler runs on the node's callback executor, and may block. If the handler returns normally, the message
      * is acknowledged. If the handler throws an exception, the message is rejected with the {@linkplain #withRetryDelay
-     * retry delay}. The handler may also acknowledge or reject the message itself. A handler that needs longer than the
-     * visibility timeout must call {@link QueueMessage#extend}.
+     * retry delay}. The handler may also acknowledge or reject the message itself. Once the handler has called
+     * {@code reject}, the listener never acknowledges that delivery. The listener extends the visibility timeout of the
+     * messages that it holds, up to the {@linkplain #withMaxHandlingTime maximum handling time}.
      *
      * @param concurrency the maximum number of messages that are handled at the same time, from 1 to 10,000
      * @param handler processes one message

@@ -44,28 +44,33 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
     final QueueKeys keys;
     final Codec<T> codec;
     private final Store store;
-    private final long visibilityMillis;
-    private final int maxDeliveries;
-    private final long retryMillis;
+    private final Settings settings;
+
+    /** The settings of one view of a queue. They are not stored in the cluster. */
+    private record Settings(long visibilityMillis, int maxDeliveries, long retryMillis, long maxHandlingMillis) {}
 
     StoreQueue(NodeQueues node, QueueKeys keys, Codec<T> codec) {
-        this(node, keys, codec, 30_000, 10, 1_000);
+        this(node, keys, codec, new Settings(30_000, 10, 1_000, 3_600_000));
     }
 
-    private StoreQueue(
-            NodeQueues node,
-            QueueKeys keys,
-            Codec<T> codec,
-            long visibilityMillis,
-            int maxDeliveries,
-            long retryMillis) {
+    private StoreQueue(NodeQueues node, QueueKeys keys, Codec<T> codec, Settings settings) {
         this.node = node;
         this.store = node.store;
         this.keys = keys;
         this.codec = codec;
-        this.visibilityMillis = visibilityMillis;
-        this.maxDeliveries = maxDeliveries;
-        this.retryMillis = retryMillis;
+        this.settings = settings;
+    }
+
+    private StoreQueue<T> with(Settings changed) {
+        return new StoreQueue<>(node, keys, codec, changed);
+    }
+
+    long visibilityMillis() {
+        return settings.visibilityMillis;
+    }
+
+    long maxHandlingMillis() {
+        return settings.maxHandlingMillis;
     }
 
     private static long nanos(Duration time) {
@@ -86,7 +91,7 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
 
     /** Returns the delay after a delivery that has failed. */
     long retryMillis(Receipt failed) {
-        return retryMillis << Math.min(failed.deliveries() - 1, MAX_RETRY_DOUBLINGS);
+        return settings.retryMillis << Math.min(failed.deliveries() - 1, MAX_RETRY_DOUBLINGS);
     }
 
     @Override
@@ -101,7 +106,8 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
 
     @Override
     public DistributedQueue<T> withVisibilityTimeout(Duration timeout) {
-        return new StoreQueue<>(node, keys, codec, visibilityMillis(timeout), maxDeliveries, retryMillis);
+        return with(new Settings(
+                visibilityMillis(timeout), settings.maxDeliveries, settings.retryMillis, settings.maxHandlingMillis));
     }
 
     @Override
@@ -109,7 +115,8 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
         if (deliveries < 1) {
             throw ApiMapping.invalid("maxDeliveries = " + deliveries + ": must be positive");
         }
-        return new StoreQueue<>(node, keys, codec, visibilityMillis, deliveries, retryMillis);
+        return with(
+                new Settings(settings.visibilityMillis, deliveries, settings.retryMillis, settings.maxHandlingMillis));
     }
 
     @Override
@@ -117,7 +124,17 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
         if (delay.isNegative()) {
             throw ApiMapping.invalid("retry delay = " + delay + ": must not be negative");
         }
-        return new StoreQueue<>(node, keys, codec, visibilityMillis, maxDeliveries, delayMillis(delay));
+        return with(new Settings(
+                settings.visibilityMillis, settings.maxDeliveries, delayMillis(delay), settings.maxHandlingMillis));
+    }
+
+    @Override
+    public DistributedQueue<T> withMaxHandlingTime(Duration time) {
+        if (time.isNegative()) {
+            throw ApiMapping.invalid("maximum handling time = " + time + ": must not be negative");
+        }
+        return with(new Settings(
+                settings.visibilityMillis, settings.maxDeliveries, settings.retryMillis, delayMillis(time)));
     }
 
     private Enqueue encode(T message, Duration delay) {
@@ -157,8 +174,10 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
         if (maxMessages < 1) {
             throw ApiMapping.invalid("maxMessages = " + maxMessages + ": must be positive");
         }
-        Demand demand =
-                new Demand(Math.min(maxMessages, StoredQueue.MAX_DELIVERIES_PER_CALL), visibilityMillis, maxDeliveries);
+        Demand demand = new Demand(
+                Math.min(maxMessages, StoredQueue.MAX_DELIVERIES_PER_CALL),
+                settings.visibilityMillis,
+                settings.maxDeliveries);
         return new Receive<>(this, demand, store.nanoTime() + nanos(timeout), executor, toResult);
     }
 
