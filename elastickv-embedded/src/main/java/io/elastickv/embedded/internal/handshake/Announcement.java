@@ -20,7 +20,11 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * "ekvh" | length of the rest u16 | understood u16 | active u16 | encryption u8 | node | host
  *   | length of the IP address u8 | IP address | port u16        (strings: u16 length, modified UTF-8)
+ *   | understood u16, only if it is above 3
  * </pre>
+ *
+ * <p>The first field {@code understood} is at most 3, because the second release refuses a peer that is more than one
+ * version ahead. Later releases read the real number from the last field.
  *
  * @param understood the newest cluster version that the node supports
  * @param active the active cluster version, as far as the node knows
@@ -75,9 +79,9 @@ public record Announcement(
             return older + ", and the cluster of node " + node + " has activated " + ClusterVersion.describe(active)
                     + ", which cannot be undone: update node " + other.node;
         }
-        if (other.understood < understood - 1) {
+        if (other.understood == ClusterVersion.FIRST && understood > ClusterVersion.SECOND) {
             return older + " and node " + node + " on " + ClusterVersion.describe(understood)
-                    + "; the versions are more than one apart: first bring all nodes to "
+                    + "; these versions cannot run together: first bring all nodes to "
                     + ClusterVersion.describe(other.understood + 1);
         }
         return null;
@@ -86,8 +90,12 @@ public record Announcement(
     byte[] encode() {
         byte[] ip = address.getAddress().getAddress();
         byte[] fields = ByteWriter.encode(out -> {
-            out.putShort(understood).putShort(active).putByte(ENCRYPTIONS.indexOf(encryption));
+            out.putShort(Math.min(understood, ClusterVersion.THIRD));
+            out.putShort(active).putByte(ENCRYPTIONS.indexOf(encryption));
             out.putText(node).putText(host).putByte(ip.length).putRaw(ip).putShort(address.getPort());
+            if (understood > ClusterVersion.THIRD) {
+                out.putShort(understood);
+            }
         });
         return ByteWriter.encode(
                 out -> out.putInt(MAGIC).putShort(fields.length).putRaw(fields));
@@ -98,16 +106,16 @@ public record Announcement(
         byte[] fields = new byte[stream.readUnsignedShort()];
         stream.readFully(fields);
         try {
-            return ByteReader.decodeNext(
-                    "an announcement",
-                    ByteBuffer.wrap(fields),
-                    in -> new Announcement(
-                            in.getShort(),
-                            in.getShort(),
-                            in.getOneOf(ENCRYPTIONS),
-                            in.getText(),
-                            in.getText(),
-                            new InetSocketAddress(ip(in.getRaw(in.getByte())), in.getShort())));
+            return ByteReader.decodeNext("an announcement", ByteBuffer.wrap(fields), in -> {
+                int capped = in.getShort();
+                int active = in.getShort();
+                Encryption encryption = in.getOneOf(ENCRYPTIONS);
+                String node = in.getText();
+                String host = in.getText();
+                InetSocketAddress address = new InetSocketAddress(ip(in.getRaw(in.getByte())), in.getShort());
+                return new Announcement(
+                        in.hasRemaining() ? in.getShort() : capped, active, encryption, node, host, address);
+            });
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }

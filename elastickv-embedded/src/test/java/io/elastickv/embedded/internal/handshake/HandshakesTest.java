@@ -105,10 +105,12 @@ final class HandshakesTest {
     }
 
     @Test
-    void oneVersionApartTalkAndTwoApartAreToldWhatToDo() throws Exception {
+    void onlyTheFirstReleaseNeedsAnIntermediateUpgrade() throws Exception {
         assertOutcome(node("a", 2, 2, null), ACCEPTED, node("b", 3, 2, null), ACCEPTED);
-        String advice = "more than one apart: first bring all nodes to cluster version 8";
-        assertOutcome(node("a", 7, 7, null), advice, node("b", 9, 7, null), advice);
+        assertOutcome(node("a", 2, 2, null), ACCEPTED, node("b", 4, 2, null), ACCEPTED);
+        assertOutcome(node("a", 4, 1, null), ACCEPTED, node("b", 4, 4, null), ACCEPTED);
+        String advice = "cannot run together: first bring all nodes to 0.1 (cluster version 2)";
+        assertOutcome(node("a", 1, 1, null), advice, node("b", 4, 1, null), advice);
     }
 
     @Test
@@ -226,6 +228,10 @@ final class HandshakesTest {
         assertThat(HexFormat.of().formatHex(said.encode()))
                 .isEqualTo("656b7668" + "0012" + "0003000202" + "00016e000168" + "047f0000010001");
         assertThat(read(said.encode())).isEqualTo(said);
+        Announcement fourth = new Announcement(4, 2, Announcement.Encryption.REQUIRED, "n", "h", SOMEWHERE);
+        assertThat(HexFormat.of().formatHex(fourth.encode()))
+                .isEqualTo("656b7668" + "0014" + "0003000202" + "00016e000168" + "047f0000010001" + "0004");
+        assertThat(read(fourth.encode())).isEqualTo(fourth);
         SplittableRandom random = new SplittableRandom(1);
         int refused = 0;
         for (int i = 0; i < 5_000; i++) {
