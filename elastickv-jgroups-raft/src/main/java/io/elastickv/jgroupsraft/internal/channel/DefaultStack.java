@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.IntSupplier;
 import org.jgroups.JChannel;
 import org.jgroups.Lifecycle;
 import org.jgroups.protocols.FD_ALL3;
@@ -34,6 +35,7 @@ final class DefaultStack extends OwnedStack {
     private final NodeConfig.Network network;
     private final long silenceMillis;
     private final ChannelThreads threads;
+    private final IntSupplier activeVersion;
     private volatile @Nullable PeerTcp transport;
 
     DefaultStack(
@@ -41,18 +43,20 @@ final class DefaultStack extends OwnedStack {
             String clusterName,
             NodeConfig.Network network,
             long electionTimeoutMillis,
-            ChannelThreads threads) {
+            ChannelThreads threads,
+            IntSupplier activeVersion) {
         super(node, clusterName);
         this.node = node;
         this.network = network;
         this.silenceMillis = Math.max(MIN_SILENCE_MILLIS, electionTimeoutMillis + electionTimeoutMillis / 2);
         this.threads = threads;
+        this.activeVersion = activeVersion;
     }
 
     @Override
     JChannel createChannel() throws Exception {
         InetAddress own = resolve(network.address().host());
-        PeerTcp tcp = new PeerTcp(node, network, resolve(network.bindAddress().host()), own, threads);
+        PeerTcp tcp = new PeerTcp(node, network, resolve(network.bindAddress().host()), own, threads, activeVersion);
         transport = tcp;
         SeedDiscovery discovery = new SeedDiscovery(node, network.contacts(), own, tcp::isUnreachable);
         MERGE3 merge = new MERGE3().setMinInterval(150).setMaxInterval(400).setCheckInterval(700);

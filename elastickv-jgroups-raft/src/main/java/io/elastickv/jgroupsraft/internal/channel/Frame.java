@@ -2,6 +2,7 @@ package io.elastickv.jgroupsraft.internal.channel;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
@@ -10,6 +11,8 @@ import java.util.UUID;
  * The payload of one JGroups message between two nodes. Every frame identifies its sender completely, so two nodes need
  * no handshake. docs/formats.md describes the bytes.
  *
+ * @param version the sender's active cluster version. A release drops the frames of a version that it does not know, so
+ *     it never receives a command that it cannot apply.
  * @param sender the ID of the sending node's current run. The ID is random and changes each time the node starts.
  * @param name the name of the sending node, which is also its raft ID
  * @param clusterId the ID of the sender's cluster, or 0 if the sender does not know the ID yet
@@ -21,6 +24,7 @@ import java.util.UUID;
  * @param body the pieces of items; see {@link ItemWriter}
  */
 record Frame(
+        int version,
         Kind kind,
         UUID sender,
         String name,
@@ -36,7 +40,10 @@ record Frame(
     static final ByteBuffer NO_BODY = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
     private static final short MAGIC = 0x6b72;
-    private static final byte VERSION = 1;
+
+    /** Stands for cluster version 3 in the format byte. Later cluster versions are stored as their numbers. */
+    private static final int FIRST_FORMAT = 1;
+
     private static final int FIXED_BYTES = 4 + 8 * Long.BYTES + 1;
     private static final List<Kind> KINDS = List.of(Kind.HELLO, Kind.DATA, Kind.GOODBYE);
 
@@ -71,7 +78,7 @@ record Frame(
         byte[] nameBytes = name.getBytes(UTF_8);
         return ByteBuffer.allocate(FIXED_BYTES + nameBytes.length + body.remaining())
                 .putShort(MAGIC)
-                .put(VERSION)
+                .put((byte) (version == ClusterVersion.THIRD ? FIRST_FORMAT : version))
                 .put((byte) KINDS.indexOf(kind))
                 .putLong(sender.getMostSignificantBits())
                 .putLong(sender.getLeastSignificantBits())
@@ -94,7 +101,13 @@ record Frame(
      */
     static Frame decode(ByteBuffer in) {
         require(in.remaining() > FIXED_BYTES && in.getShort() == MAGIC, "is not a frame");
-        require(in.get() == VERSION, "has an unknown format version");
+        int format = Byte.toUnsignedInt(in.get());
+        require(format == FIRST_FORMAT || format > ClusterVersion.THIRD, "has an unknown format version");
+        int version = format == FIRST_FORMAT ? ClusterVersion.THIRD : format;
+        require(
+                version <= ClusterVersion.CURRENT,
+                "comes from a cluster that has activated a newer cluster version; start this node with the newer"
+                        + " version of the library");
         int kind = in.get();
         require(kind >= 0 && kind < KINDS.size(), "has an unknown kind");
         UUID sender = new UUID(in.getLong(), in.getLong());
@@ -108,7 +121,15 @@ record Frame(
         in.get(name);
         require(in.remaining() <= MAX_BODY_BYTES, "is too long");
         return new Frame(
-                KINDS.get(kind), sender, new String(name, UTF_8), clusterId, receiver, start, acknowledged, in.slice());
+                version,
+                KINDS.get(kind),
+                sender,
+                new String(name, UTF_8),
+                clusterId,
+                receiver,
+                start,
+                acknowledged,
+                in.slice());
     }
 
     /** Throws the exception that reports malformed input, unless the condition holds. */

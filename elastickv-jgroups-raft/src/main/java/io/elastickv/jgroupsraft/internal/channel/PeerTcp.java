@@ -12,6 +12,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 import org.jgroups.Address;
 import org.jgroups.Event;
@@ -43,6 +44,7 @@ public final class PeerTcp extends BasicTCP {
     private final NodeConfig.Network network;
     private final InetAddress ownHost;
     private final ChannelThreads threads;
+    private final IntSupplier activeVersion;
     private final Handshakes handshakes;
     private final Map<IpAddress, Destination> destinations = new ConcurrentHashMap<>();
     private volatile @Nullable PeerAcceptor acceptor;
@@ -55,11 +57,13 @@ public final class PeerTcp extends BasicTCP {
             NodeConfig.Network network,
             InetAddress bindHost,
             InetAddress ownHost,
-            ChannelThreads threads) {
+            ChannelThreads threads,
+            IntSupplier activeVersion) {
         this.node = node;
         this.network = network;
         this.ownHost = ownHost;
         this.threads = threads;
+        this.activeVersion = activeVersion;
         this.self = new IpAddress(ownHost, network.address().port());
         this.filteredSelf = peerAddress(self);
         this.handshakes = new Handshakes(this::announcement, network.tls(), CONNECT_MILLIS);
@@ -86,7 +90,7 @@ public final class PeerTcp extends BasicTCP {
     private Announcement announcement() {
         return new Announcement(
                 ClusterVersion.CURRENT,
-                ClusterVersion.CURRENT,
+                activeVersion.getAsInt(),
                 Announcement.Encryption.of(network.tls()),
                 node,
                 network.address().host(),

@@ -56,6 +56,7 @@ public final class RaftChannel implements AutoCloseable {
         this.node = node;
         this.probePort = network.probePort();
         this.threads = new ChannelThreads(node);
+        this.links = new StoreLinks(node, threads);
         if (source instanceof StackSource.Xml xml) {
             refuseSettingsOfDefaultStack(network, "stack(...)");
             base = new XmlStack(node, clusterName, xml.location());
@@ -63,9 +64,8 @@ public final class RaftChannel implements AutoCloseable {
             refuseSettingsOfDefaultStack(network, "channel(...)");
             base = new ForkStack(clusterName, shared.channel());
         } else {
-            base = new DefaultStack(node, clusterName, network, electionTimeoutMillis, threads);
+            base = new DefaultStack(node, clusterName, network, electionTimeoutMillis, threads, links::activeVersion);
         }
-        this.links = new StoreLinks(node, threads);
         this.rpc = new ChannelRpc(node, links, threads);
         this.mbeans = new MBeans(node, clusterName);
         links.deliverRpcsTo(rpc.receiver());
@@ -94,6 +94,11 @@ public final class RaftChannel implements AutoCloseable {
      */
     public void onMembers(Consumer<List<String>> listener) {
         links.onMembers(listener);
+    }
+
+    /** Sets the source of the node's cluster version. Must be called before {@link #connect}. */
+    public void follow(ActiveVersion version) {
+        links.follow(version);
     }
 
     /**

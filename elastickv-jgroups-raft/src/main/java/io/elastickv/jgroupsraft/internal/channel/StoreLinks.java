@@ -100,6 +100,7 @@ public final class StoreLinks extends Protocol {
     private volatile boolean left;
     private volatile Peers peers;
     private volatile long clusterId;
+    private volatile ActiveVersion version = ActiveVersion.NONE;
     private volatile Consumer<List<String>> listener = names -> {};
     private volatile @Nullable RpcReceiver rpcs;
 
@@ -139,6 +140,14 @@ public final class StoreLinks extends Protocol {
 
     void onMembers(Consumer<List<String>> listener) {
         this.listener = listener;
+    }
+
+    void follow(ActiveVersion active) {
+        version = active;
+    }
+
+    int activeVersion() {
+        return version.active();
     }
 
     void clusterId(long id) {
@@ -232,13 +241,22 @@ public final class StoreLinks extends Protocol {
 
     private void send(PeerLink link, Frame.Kind kind, Frame.Position start, Frame.Position read, ByteBuffer body) {
         long receiver = link.incarnation.getLeastSignificantBits();
-        send(link.channelAddress, new Frame(kind, incarnation, node, clusterId, receiver, start, read, body), false);
+        send(link.channelAddress, frame(kind, receiver, start, read, body), false);
     }
 
     /** Sends a frame that belongs to no stream. */
     private void signal(Address member, Frame.Kind kind) {
         Frame.Position none = Frame.Position.NONE;
-        send(member, new Frame(kind, incarnation, node, clusterId, 0, none, none, Frame.NO_BODY), true);
+        send(member, frame(kind, 0, none, none, Frame.NO_BODY), true);
+    }
+
+    private Frame frame(Frame.Kind kind, long receiver, Frame.Position start, Frame.Position read, ByteBuffer body) {
+        return new Frame(version.active(), kind, incarnation, node, ownClusterId(), receiver, start, read, body);
+    }
+
+    private long ownClusterId() {
+        long id = clusterId;
+        return id != 0 ? id : version.clusterId();
     }
 
     private void send(Address member, Frame frame, boolean mustNotBlock) {
@@ -349,6 +367,10 @@ public final class StoreLinks extends Protocol {
     }
 
     private void receive(Address member, Frame frame) {
+        // A sender without a cluster ID has no log, so its version says nothing about this node's cluster.
+        if (frame.version() > version.active() && (ownClusterId() == 0 || ownClusterId() == frame.clusterId())) {
+            version.raise(frame.version());
+        }
         PeerLink link = links.get(member);
         if (link == null
                 || !link.incarnation.equals(frame.sender())
@@ -376,7 +398,7 @@ public final class StoreLinks extends Protocol {
     }
 
     private boolean isOfAnotherCluster(Frame frame) {
-        long own = clusterId;
+        long own = ownClusterId();
         return own != 0 && frame.clusterId() != 0 && frame.clusterId() != own;
     }
 

@@ -37,12 +37,16 @@ import java.util.Map;
  */
 public final class EngineDirectory extends DataDirectory {
 
+    /** The cluster version of the first release that had this engine. */
+    public static final int FIRST_VERSION = ClusterVersion.THIRD;
+
     private static final int FORMAT = 1;
     private static final String STORAGE = "storage";
     private static final String STORAGE_KIND = "elastickv-jgroups-raft-storage";
 
     private final SyncedLog log;
     private final long storageId;
+    private volatile int requiredVersion;
 
     private EngineDirectory(Path directory, String name, DirectoryLock lock, int version, long segmentBytes)
             throws IOException {
@@ -52,9 +56,8 @@ public final class EngineDirectory extends DataDirectory {
             throw new IllegalStateException(
                     "dataDirectory = " + directory + ": the Raft log in " + wal() + " is gone; " + START_EMPTY);
         }
-        if (version < ClusterVersion.CURRENT) {
-            saveVersion(ClusterVersion.CURRENT);
-        }
+        requiredVersion = version;
+        requireVersion(FIRST_VERSION);
         log = SyncedLog.open(
                 NodeLogOptions.of(wal(), name).withFiles(logFiles()).withSegmentBytes(segmentBytes));
         try {
@@ -126,6 +129,24 @@ public final class EngineDirectory extends DataDirectory {
      */
     public long storageId() {
         return storageId;
+    }
+
+    /** Returns the cluster version that a release must support to open this directory. */
+    public int requiredVersion() {
+        return requiredVersion;
+    }
+
+    /**
+     * Records durably that the cluster has activated a version. A version below {@link #requiredVersion} is ignored.
+     * Must not be called concurrently.
+     *
+     * @throws UncheckedIOException if the file cannot be written
+     */
+    public void requireVersion(int version) {
+        if (version > requiredVersion) {
+            saveVersion(version);
+            requiredVersion = version;
+        }
     }
 
     /** Returns the open log, which is closed together with this directory. */

@@ -20,6 +20,7 @@ final class FoundingRule implements BooleanSupplier {
 
     private final Roster roster;
     private final RaftChannel channel;
+    private final GroupVersion versions;
     private final List<String> founders;
     private final boolean joins;
     private final long listeningNanos;
@@ -27,10 +28,12 @@ final class FoundingRule implements BooleanSupplier {
     private volatile long connectedNanos;
     private volatile boolean connected;
 
-    FoundingRule(NodeConfig config, EngineSettings settings, Roster roster, RaftChannel channel) {
+    FoundingRule(
+            NodeConfig config, EngineSettings settings, Roster roster, RaftChannel channel, GroupVersion versions) {
         NodeConfig.Contacts contacts = config.network().contacts();
         this.roster = roster;
         this.channel = channel;
+        this.versions = versions;
         this.founders = settings.members();
         this.joins = !contacts.join().isEmpty();
         // Waiting is pointless if discovery can find only the founding members.
@@ -52,7 +55,12 @@ final class FoundingRule implements BooleanSupplier {
         if (joins || !connected || nanos.getAsLong() - connectedNanos < listeningNanos) {
             return false;
         }
-        return channel.allPeersMatch(this::permitsFounding);
+        if (!channel.allPeersMatch(this::permitsFounding)) {
+            return false;
+        }
+        // Choose the version before the first election, so that a new cluster has it when it becomes ready.
+        versions.raiseToCommonVersion();
+        return true;
     }
 
     /**

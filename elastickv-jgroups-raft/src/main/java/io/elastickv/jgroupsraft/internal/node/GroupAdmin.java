@@ -25,10 +25,18 @@ final class GroupAdmin extends AbstractClusterAdmin {
     private static final long LOCAL_VIEW_NANOS = 2_000_000_000L;
 
     private final Roster roster;
+    private final ClusterVersion version;
 
-    GroupAdmin(String self, Router router, NodeServices services, ControlClient control, Roster roster) {
+    GroupAdmin(
+            String self,
+            Router router,
+            NodeServices services,
+            ControlClient control,
+            Roster roster,
+            ClusterVersion version) {
         super(self, router, services, control, roster::nodes);
         this.roster = roster;
+        this.version = version;
     }
 
     /** Returns the exception for a method that only the default engine implements. */
@@ -93,12 +101,13 @@ final class GroupAdmin extends AbstractClusterAdmin {
     @Override
     public UpgradeStatus upgradeStatus(Duration timeout) {
         openTable();
-        return new UpgradeStatus(ClusterVersion.CURRENT, false, roster.versions());
+        return new UpgradeStatus(version.active(), false, roster.versions());
     }
 
     @Override
     public void holdUpgrade(Duration timeout) {
-        throw unsupported("holdUpgrade", "which always runs at cluster version " + ClusterVersion.CURRENT);
+        throw unsupported(
+                "holdUpgrade", "which postpones an upgrade only while a node is started with maxClusterVersion");
     }
 
     @Override

@@ -5,7 +5,6 @@ import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.NodeMetrics;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.AbstractNode;
 import io.elastickv.embedded.internal.node.Lifecycle;
 import io.elastickv.embedded.internal.node.NodeServices;
@@ -75,6 +74,7 @@ public final class JGroupsRaftNode extends AbstractNode {
 
     private final RemoteGroup remote;
     private final Diagnosis diagnosis;
+    private final GroupVersion versions;
     private final NodeServices services;
     private final GroupLoads loads;
     private final GroupView view;
@@ -114,16 +114,16 @@ public final class JGroupsRaftNode extends AbstractNode {
         this.diagnosis =
                 new Diagnosis(self, settings, roster, channel, this::raftStatus, storage == null ? null : storage.raft);
 
-        ClusterVersion version = new ClusterVersion();
-        version.raise(ClusterVersion.CURRENT);
-        router.activated(ClusterVersion.CURRENT);
+        this.versions = new GroupVersion(
+                self, roster, this::raftStatus, router, storage == null ? null : storage.directory, this::failSoon);
+        channel.follow(versions);
         Map<Integer, LocalShard> shards = storage == null ? Map.of() : Map.of(GroupRoute.GROUP, storage.shard);
-        ServiceContext context =
-                new ServiceContext(config, rpc, router, shards, threads, callbacks, version, this::clusterIdText);
+        ServiceContext context = new ServiceContext(
+                config, rpc, router, shards, threads, callbacks, versions.version, this::clusterIdText);
         this.services = new NodeServices(context);
         ControlClient control = new ControlClient(rpc);
         this.loads = new GroupLoads(storage == null ? null : storage.loadReporter(), rpc, roster, control, steady);
-        GroupAdmin admin = new GroupAdmin(self, router, services, control, roster);
+        GroupAdmin admin = new GroupAdmin(self, router, services, control, roster, versions.version);
         this.view = new GroupView(context, control, events, admin, roster, diagnosis, loads, lifecycle::failure);
     }
 
@@ -170,7 +170,7 @@ public final class JGroupsRaftNode extends AbstractNode {
             RemoteGroup.registerHeaders();
             channel.connect();
         } else {
-            FoundingRule founding = new FoundingRule(config, settings, roster, channel);
+            FoundingRule founding = new FoundingRule(config, settings, roster, channel, versions);
             storage.connect(channel, settings.members(), founding, this::failSoon);
             storage.begin(services.backups()::isReserved, router.fullNodes(), roster::broadcast);
             services.limitHistories(storage.memory, clock);
@@ -178,6 +178,7 @@ public final class JGroupsRaftNode extends AbstractNode {
         services.begin(clock, lifecycle::isOpen);
         threads.everyEvenIfBlocked(STATUS_MILLIS, false, roster::broadcast);
         threads.everyEvenIfBlocked(POLL_MILLIS, false, this::poll);
+        threads.every(POLL_MILLIS, versions::poll);
         threads.every(STATUS_MILLIS, loads::measure);
         threads.startPeriodicTasks();
         loop.execute(this::updateRoute);

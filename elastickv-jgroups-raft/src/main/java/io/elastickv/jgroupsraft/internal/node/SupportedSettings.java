@@ -1,9 +1,9 @@
 package io.elastickv.jgroupsraft.internal.node;
 
 import io.elastickv.embedded.Durability;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.placement.plan.PlanSettings;
+import io.elastickv.jgroupsraft.internal.log.EngineDirectory;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
@@ -39,10 +39,10 @@ final class SupportedSettings {
                             + " created by the members " + settings.members()
                             + REMEDY);
         }
-        if (config.consensus().maxVersion() < ClusterVersion.CURRENT) {
-            throw new IllegalArgumentException(
-                    "maxClusterVersion = " + config.consensus().maxVersion()
-                            + ": the jgroups-raft engine needs cluster version " + ClusterVersion.CURRENT + REMEDY);
+        if (config.consensus().maxVersion() < EngineDirectory.FIRST_VERSION) {
+            throw new IllegalArgumentException("maxClusterVersion = "
+                    + config.consensus().maxVersion() + ": the jgroups-raft engine needs at least cluster version "
+                    + EngineDirectory.FIRST_VERSION + REMEDY);
         }
         int factor = config.placement().replicationFactor();
         if (factor != NodeConfig.DEFAULT_REPLICATION_FACTOR

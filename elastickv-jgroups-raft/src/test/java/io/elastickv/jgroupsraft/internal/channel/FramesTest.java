@@ -2,7 +2,9 @@ package io.elastickv.jgroupsraft.internal.channel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -32,9 +34,17 @@ class FramesTest {
         ItemWriter writer = new ItemWriter(
                 body -> {
                     Frame.Position start = new Frame.Position(stream, offset[0]);
-                    frames.add(
-                            new Frame(Frame.Kind.DATA, new UUID(1, 2), "a", 3, 4, start, new Frame.Position(5, 6), body)
-                                    .encode());
+                    frames.add(new Frame(
+                                    3,
+                                    Frame.Kind.DATA,
+                                    new UUID(1, 2),
+                                    "a",
+                                    3,
+                                    4,
+                                    start,
+                                    new Frame.Position(5, 6),
+                                    body)
+                            .encode());
                     offset[0] += body.remaining();
                 },
                 waiting::poll);
@@ -63,6 +73,22 @@ class FramesTest {
                                 + " 0000000000000001 0000000000000000 0000000000000005 0000000000000006 01 61"
                                 + " 03 000e 02 0000000000000008 00000007 2a 03 000d 03 0000000000000009 00000002")
                         .replace(" ", ""));
+    }
+
+    @Test
+    void theFormatByteHoldsTheClusterVersionFromVersionFourOn() {
+        assertThat(hello(ClusterVersion.FOURTH)[2]).isEqualTo((byte) 4);
+        assertThat(Frame.decode(ByteBuffer.wrap(hello(ClusterVersion.FOURTH))).version())
+                .isEqualTo(4);
+        assertThat(Frame.decode(ByteBuffer.wrap(hello(ClusterVersion.THIRD))).version())
+                .isEqualTo(3);
+        assertThatThrownBy(() -> Frame.decode(ByteBuffer.wrap(hello(ClusterVersion.CURRENT + 1))))
+                .hasMessageContaining("start this node with the newer version of the library");
+    }
+
+    private static byte[] hello(int version) {
+        Frame.Position none = Frame.Position.NONE;
+        return new Frame(version, Frame.Kind.HELLO, new UUID(1, 2), "a", 3, 0, none, none, Frame.NO_BODY).encode();
     }
 
     @Test

@@ -98,9 +98,7 @@ class EngineDirectoryTest {
         assertThat(directory.resolve("node"))
                 .hasContent(CheckedText.seal(
                         "elastickv-jgroups-raft-node 1\nname=a\n" + nodeId + "incarnation=9000000000001\n"));
-        assertThat(directory.resolve("version"))
-                .content()
-                .startsWith("elastickv-version 1\nactive=" + ClusterVersion.CURRENT + "\n");
+        assertThat(directory.resolve("version")).content().startsWith("elastickv-version 1\nactive=3\n");
     }
 
     @Test
