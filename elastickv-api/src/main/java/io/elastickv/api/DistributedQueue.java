@@ -109,8 +109,8 @@ public interface DistributedQueue<T> {
 
     /**
      * Returns a view of this queue whose listeners extend the visibility timeout of a message for at most the given
-     * time after they have received the message. The default is one hour. Once this time has passed, the visibility
-     * timeout runs out, so that another consumer can take over the message of a handler that hangs.
+     * time after the handler has started. The default is one hour. Once this time has passed, the visibility timeout
+     * runs out, so that another consumer can take over the message of a handler that hangs.
      *
      * @param time the maximum handling time; zero turns the extensions off
      * @return the view

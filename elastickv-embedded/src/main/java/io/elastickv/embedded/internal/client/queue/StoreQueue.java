@@ -65,8 +65,11 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
         return new StoreQueue<>(node, keys, codec, changed);
     }
 
-    long visibilityMillis() {
-        return settings.visibilityMillis;
+    Demand demand(int maxMessages) {
+        return new Demand(
+                Math.min(maxMessages, StoredQueue.MAX_DELIVERIES_PER_CALL),
+                settings.visibilityMillis,
+                settings.maxDeliveries);
     }
 
     long maxHandlingMillis() {
@@ -174,11 +177,7 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
         if (maxMessages < 1) {
             throw ApiMapping.invalid("maxMessages = " + maxMessages + ": must be positive");
         }
-        Demand demand = new Demand(
-                Math.min(maxMessages, StoredQueue.MAX_DELIVERIES_PER_CALL),
-                settings.visibilityMillis,
-                settings.maxDeliveries);
-        return new Receive<>(this, demand, store.nanoTime() + nanos(timeout), executor, toResult);
+        return new Receive<>(this, demand(maxMessages), store.nanoTime() + nanos(timeout), executor, toResult);
     }
 
     @Override
