@@ -66,13 +66,7 @@ final class FaultInjector {
                 }
             }
             case CRASH_WHILE_WRITING -> node.disk.crashIn(random.nextInt(12));
-            case PAUSE -> {
-                SimProcess paused = node.process();
-                if (paused != null) {
-                    paused.pause();
-                    time.after(lasts, paused::resume);
-                }
-            }
+            case PAUSE -> pause(node, lasts, random);
             case CUT_OFF -> {
                 network.isolate(node.number, true);
                 suspect(node, false, random);
@@ -224,6 +218,34 @@ final class FaultInjector {
                 node.damaged = true;
                 simulation.flips++;
             }
+        }
+    }
+
+    /**
+     * Pauses the node's process. Half of the pauses are five times as long as other faults. During those pauses, the
+     * leaders change and the failure detectors may notice the pause. The process may then be paused again after it has
+     * run for a moment.
+     */
+    private void pause(Node node, long lasts, SplittableRandom random) {
+        SimProcess paused = node.process();
+        if (paused == null || simulation.healed) {
+            return;
+        }
+        paused.pause();
+        if (random.nextBoolean()) {
+            time.after(lasts, paused::resume);
+            return;
+        }
+        for (Node each : simulation.nodes) {
+            time.after(
+                    1 + random.nextLong(simulation.scenario.electionNanos / 20),
+                    () -> each.withReplicas(
+                            replica -> replica.group.leadership().handOver(any -> true)));
+        }
+        suspect(node, false, random);
+        time.after(5 * lasts, paused::resume);
+        if (random.nextBoolean()) {
+            time.after(5 * lasts + 1 + random.nextLong(2 * MILLI), () -> pause(node, lasts, random));
         }
     }
 

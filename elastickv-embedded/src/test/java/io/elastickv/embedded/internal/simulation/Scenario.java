@@ -206,6 +206,13 @@ final class Scenario {
         return elastic && sessionLimits.equals(SessionLimits.FIRST);
     }
 
+    /** Returns a node's checkpoint policy. In every second scenario, some nodes compact their logs much earlier. */
+    CheckpointPolicy checkpointsOf(int node) {
+        return seed % 2 == 0 && node % 3 == 2
+                ? new CheckpointPolicy(1_000, 0, checkpoints.logLimitBytes(), checkpoints.retained())
+                : checkpoints;
+    }
+
     /** Returns the settings of one replica. Windows and caches are small, so that a run reaches their limits. */
     RaftConfig raftConfig(String self) {
         return new RaftConfig(

@@ -99,7 +99,7 @@ final class SimProcess {
         checkpointer = new Checkpointer(
                 log,
                 () -> replicas.values().stream().map(replica -> replica.group).toList(),
-                simulation.scenario.checkpoints,
+                simulation.scenario.checkpointsOf(node.number),
                 pace,
                 this::background,
                 () -> after(MILLI, this::pollNow),

@@ -63,7 +63,13 @@ final class SimCluster {
          * All nodes lose their unsynced entries at once and continue with the remaining data. A test must select this
          * profile explicitly.
          */
-        POWER_CUTS
+        POWER_CUTS,
+        /**
+         * Processes pause for many election timeouts while leaders change, and the nodes compact their logs at very
+         * different rates. No data is lost, but some nodes would accept a loss. A test must select this profile
+         * explicitly.
+         */
+        LONG_PAUSES
     }
 
     private record Event(long atNanos, long order, Runnable action) implements Comparable<Event> {
@@ -122,7 +128,7 @@ final class SimCluster {
         int[] sizes = {1, 2, 3, 3, 3, 3, 3, 4, 5, 5};
         int drawnSize = sizes[random.nextInt(sizes.length)];
         Profile[] profiles = Profile.values();
-        Profile drawn = profiles[random.nextInt(profiles.length - 1)];
+        Profile drawn = profiles[random.nextInt(profiles.length - 2)]; // The last two must be selected explicitly.
         profile = mutation.profile() != null ? mutation.profile() : drawn;
         List<String> names = new ArrayList<>();
         // With an even number of voters, two concurrent changes (one adds a voter, the other removes a voter) can
@@ -193,7 +199,8 @@ final class SimCluster {
         after(0, this::client);
         faults.begin();
         admin.begin();
-        runUntil(nowNanos + (profile == Profile.POWER_CUTS || mutation.idles() ? LONG_FAULTY_NANOS : FAULTY_NANOS));
+        boolean slowFaults = profile == Profile.POWER_CUTS || profile == Profile.LONG_PAUSES || mutation.idles();
+        runUntil(nowNanos + (slowFaults ? LONG_FAULTY_NANOS : FAULTY_NANOS));
         heal();
         if (mutation.slowLinks()) {
             catchUp.readContinuously();
@@ -325,6 +332,11 @@ final class SimCluster {
         }
     }
 
+    /** Decides whether a host delivers the next event without first updating the core's time. */
+    boolean hostIsLate() {
+        return leases.hostIsLate() || (profile == Profile.LONG_PAUSES && random.nextBoolean());
+    }
+
     void resume(SimNode node) {
         if (!node.paused) {
             return;
@@ -332,7 +344,7 @@ final class SimCluster {
         node.paused = false;
         ArrayDeque<Runnable> waiting = held.get(node.place);
         if (node.up()) {
-            if (!leases.hostIsLate()) {
+            if (!hostIsLate()) {
                 node.tickCore();
             }
             node.drainSometimes();

@@ -21,6 +21,8 @@ final class SimFaults {
     private long competitionUntilNanos;
     private long calmUntilNanos;
 
+    final SimPauses pauses;
+
     int wiped;
     int memoriesLost;
     int statesLost;
@@ -36,7 +38,9 @@ final class SimFaults {
         int[] percents = {0, 2, 10, 30};
         checkpointPercent = profile == Profile.SNAPSHOTS ? 30 : percents[random.nextInt(percents.length)];
         checkpointsWhenQuiet = random.nextBoolean();
-        disksLoseData = profile == Profile.SNAPSHOTS || random.nextInt(profile == Profile.MEMBERSHIP ? 2 : 3) == 0;
+        disksLoseData = profile == Profile.SNAPSHOTS
+                || (profile != Profile.LONG_PAUSES && random.nextInt(profile == Profile.MEMBERSHIP ? 2 : 3) == 0);
+        pauses = new SimPauses(cluster);
     }
 
     void begin() {
@@ -51,9 +55,8 @@ final class SimFaults {
         if (!c.faulty) {
             return;
         }
-        c.after(
-                random.nextLong((c.mutation.idles() ? 600 : profile == Profile.SHORT_LIVED_LEADERS ? 300 : 60) * MILLI),
-                this::injectFault);
+        boolean rare = profile == Profile.SHORT_LIVED_LEADERS || profile == Profile.LONG_PAUSES;
+        c.after(random.nextLong((c.mutation.idles() ? 600 : rare ? 300 : 60) * MILLI), this::injectFault);
         if (c.nowNanos < calmUntilNanos) {
             return;
         }
@@ -86,6 +89,10 @@ final class SimFaults {
             return;
         }
         SimNode node = any();
+        if (profile == Profile.LONG_PAUSES && random.nextInt(3) == 0) {
+            pauses.pause(node);
+            return;
+        }
         switch (random.nextInt(disksLoseData ? 17 : 14)) {
             case 0, 1 -> crash(node, 200 * MILLI);
             case 2 -> c.nodes.forEach(each -> crash(each, 50 * MILLI)); // A power cut.
@@ -150,7 +157,7 @@ final class SimFaults {
 
     void pause(SimNode node, long nanos) {
         node.paused = true;
-        c.pausedRecentlyNanos = 400 * MILLI;
+        c.pausedRecentlyNanos = Math.max(c.pausedRecentlyNanos, Math.max(400 * MILLI, 2 * nanos));
         c.after(nanos, () -> c.resume(node));
     }
 
@@ -255,7 +262,8 @@ final class SimFaults {
     }
 
     void maybeCheckpoint(SimNode node) {
-        if ((c.faulty || checkpointsWhenQuiet) && random.nextInt(100) < checkpointPercent) {
+        int percent = profile == Profile.LONG_PAUSES && node.place % 2 == 0 ? 30 : checkpointPercent;
+        if ((c.faulty || checkpointsWhenQuiet) && random.nextInt(100) < percent) {
             node.checkpoint();
         }
     }

@@ -133,8 +133,9 @@ final class SimNode {
         checkLog();
         checkpointing = false;
         seenCommit = 0;
-        acceptsLoss =
-                cluster.profile == SimCluster.Profile.POWER_CUTS && (!cluster.faulty || cluster.random.nextInt(4) != 0);
+        acceptsLoss = cluster.profile == SimCluster.Profile.POWER_CUTS
+                ? !cluster.faulty || cluster.random.nextInt(4) != 0
+                : cluster.profile == SimCluster.Profile.LONG_PAUSES && cluster.random.nextBoolean();
         long last = log.lastIndex();
         int tail = Math.min(log.entries().size(), cluster.random.nextInt(5));
         // Some simulated restarts forget the commit index, because Raft normally works without storing it. Restarts in
@@ -256,12 +257,15 @@ final class SimNode {
     }
 
     void receive(String from, RaftMessage message) {
-        if (!cluster.leases.hostIsLate()) {
+        if (!cluster.hostIsLate()) {
             tickCore();
         }
         try {
             core().step(from, message);
         } catch (HistoryReplacedException e) {
+            if (cluster.faults.powerCuts == 0 && !disk.memoryLost()) {
+                throw new SimOracle.Violation("false alarm: a healthy replica discards its data: " + e.getMessage());
+            }
             startOver(e);
             return;
         }

@@ -15,6 +15,8 @@ class SimulationTest {
 
     private static final long SEEDS = Long.getLong("sim.seeds", 1_500);
     private static final long FIRST = Long.getLong("sim.first", 1);
+    private static final long FROM = Long.getLong("sim.seed", FIRST);
+    private static final long TO = Long.getLong("sim.seed", FIRST + SEEDS - 1);
 
     @Test
     void raftIsSafeAndLiveUnderFaults() {
@@ -31,10 +33,26 @@ class SimulationTest {
         run(SimMutation.IDLE);
     }
 
+    @Test
+    void noHealthyReplicaReportsALossAfterLongPauses() {
+        long longPauses = 0;
+        for (long seed = FROM; seed <= TO; seed++) {
+            longPauses += run(seed, new SimMutation(SimCluster.Profile.LONG_PAUSES)).faults.pauses.longPauses;
+        }
+        assertThat(longPauses).isGreaterThanOrEqualTo(TO - FROM);
+    }
+
+    private static SimCluster run(long seed, SimMutation mutation) {
+        SimCluster cluster = new SimCluster(seed, mutation);
+        try {
+            cluster.run();
+        } catch (RuntimeException | AssertionError e) {
+            throw new AssertionError("replay with -Dsim.seed=" + seed + ": " + e.getMessage(), e);
+        }
+        return cluster;
+    }
+
     private static void run(SimMutation mutation) {
-        Long only = Long.getLong("sim.seed");
-        long from = only != null ? only : FIRST;
-        long to = only != null ? only : FIRST + SEEDS - 1;
         long acknowledged = 0;
         long reads = 0;
         long leaders = 0;
@@ -48,13 +66,8 @@ class SimulationTest {
         long quiescent = 0;
         long simulatedNanos = 0;
         long startNanos = System.nanoTime();
-        for (long seed = from; seed <= to; seed++) {
-            SimCluster cluster = new SimCluster(seed, mutation);
-            try {
-                cluster.run();
-            } catch (RuntimeException | AssertionError e) {
-                throw new AssertionError("replay with -Dsim.seed=" + seed + ": " + e.getMessage(), e);
-            }
+        for (long seed = FROM; seed <= TO; seed++) {
+            SimCluster cluster = run(seed, mutation);
             acknowledged += cluster.acknowledged;
             reads += cluster.readsDone;
             leaders += cluster.oracle.leaderChanges;
@@ -70,7 +83,7 @@ class SimulationTest {
                 snapshots += node.snapshotsInstalled;
             }
         }
-        long seeds = to - from + 1;
+        long seeds = TO - FROM + 1;
         double seconds = (System.nanoTime() - startNanos) / 1e9;
         System.out.printf(
                 "%d seeds: %d events, %d writes acknowledged, %d reads served, %d leaders, %d log reads%n",
@@ -84,7 +97,7 @@ class SimulationTest {
         assertThat(acknowledged).isGreaterThan(seeds * 20);
         assertThat(reads).isGreaterThan(seeds * 10);
         assertThat(leaders).isGreaterThan(seeds);
-        if (only == null) {
+        if (FROM < TO) {
             assertThat(logReads).isPositive();
             assertThat(changes).isGreaterThan(seeds / 2);
             assertThat(snapshots).isGreaterThan(seeds / 2);
