@@ -243,6 +243,11 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
         return replaced;
     }
 
+    /** Returns whether the operator's acceptance of data loss still applied when this replica stopped. */
+    public boolean acceptsLoss() {
+        return core.acceptsLoss();
+    }
+
     /**
      * Returns the leader's view of each other member's progress, or an empty list if this replica is not the leader.
      * Members are identified by member ID.
@@ -451,6 +456,8 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
                 // An idle group with suspended heartbeats receives no periodic ticks, so the Raft core's clock may be
                 // out of date. Update the clock before running the operation.
                 core.tick(loop.nowNanos(), clockMillis());
+            } else {
+                core.advanceClock(loop.nowNanos());
             }
             step.run();
             loop.markDirty(this);

@@ -355,7 +355,10 @@ public final class LocalReplicas {
             }
             ShardRecovery.continueAlone(shard, log, new Configuration(version, List.of(member), List.of()));
         }
-        ShardHost host = factory.create(register.request(shard, handed), Math.max(1, hosts.size()));
+        ShardHost host = factory.create(
+                register.request(shard, handed),
+                Math.max(1, hosts.size()),
+                failed.group().acceptsLoss());
         boolean started = false;
         try {
             synchronized (this) {

@@ -117,6 +117,16 @@ public final class ShardFactory {
      * @throws IllegalStateException if the replica's state is lost or cannot be read
      */
     ShardHost create(Request request, int replicasHere) {
+        return create(request, replicasHere, parts.acceptMemoryLoss());
+    }
+
+    /**
+     * Creates a replica like {@link #create(Request, int)}.
+     *
+     * @param acceptsLoss whether the operator's acceptance of data loss applies. A replica that replaces a failed one
+     *     takes this value from the failed replica, because the acceptance ends when a replica has rejoined its group.
+     */
+    ShardHost create(Request request, int replicasHere, boolean acceptsLoss) {
         int group = request.origin().shard();
         SplitOffs.Handed handed = request.handed();
         ShardStateMachine machine = handed == null ? parts.machine(request.origin()) : handed.child();
@@ -140,7 +150,7 @@ public final class ShardFactory {
             } else {
                 kept = CheckpointDirectory.open(parts.files(), parts.checkpoints(group), group);
                 recovered = ShardRecovery.recover(
-                        group, request.memberId(), request.initial(), log, kept, machine, parts.acceptMemoryLoss());
+                        group, request.memberId(), request.initial(), log, kept, machine, acceptsLoss);
             }
             checkpointBytes.add(recovered.checkpointBytes());
             replayedEntries.add(recovered.replayedEntries());

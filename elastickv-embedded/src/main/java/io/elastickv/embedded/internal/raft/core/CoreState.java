@@ -40,6 +40,12 @@ final class CoreState {
     boolean workPending;
 
     long commitIndex;
+    /**
+     * Whether the commit index may come from a checkpoint or a snapshot instead of from a leader's message. The entries
+     * may then have been committed in a term that this member has not learned of yet.
+     */
+    boolean committedByCheckpoint = true;
+
     long appliedIndex;
     /** The highest term whose hard state is durable. */
     long durableTerm;
@@ -122,6 +128,7 @@ final class CoreState {
     void setCommitIndex(long index) {
         long before = commitIndex;
         commitIndex = index;
+        committedByCheckpoint = false;
         log.evict(index);
         long configurationIndex = configurations.latestIndex();
         if (configurationIndex > before && configurationIndex <= index) {
@@ -150,6 +157,7 @@ final class CoreState {
         }
         configurations.install(index, configuration, suffixKept);
         appliedIndex = index;
+        committedByCheckpoint |= index > commitIndex;
         commitIndex = Math.max(commitIndex, index);
         log.evict(commitIndex);
         useConfiguration();
@@ -166,6 +174,16 @@ final class CoreState {
      */
     void markRecovered() {
         loss = new LogLoss(0, loss.accepted());
+    }
+
+    /**
+     * Withdraws the operator's acceptance of data loss if this member has recovered and has committed an entry of the
+     * current leader. The group has then continued with this member's entries, so a later conflict has another cause.
+     */
+    void endAcceptedLoss() {
+        if (loss.accepted() && !loss.isLost() && log.termAt(commitIndex) == election.term()) {
+            loss = LogLoss.NONE;
+        }
     }
 
     /**
@@ -196,7 +214,7 @@ final class CoreState {
      *
      * <ul>
      *   <li>This member may have lost the tail of its own log.
-     *   <li>An operator has accepted data loss on this member.
+     *   <li>An operator has accepted data loss on this member, and the member has not rejoined the group since.
      * </ul>
      *
      * <p>If this member has lost no entries, and no operator has accepted data loss on it, the method returns a plain

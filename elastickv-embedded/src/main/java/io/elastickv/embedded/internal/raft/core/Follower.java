@@ -30,12 +30,6 @@ final class Follower {
     private long leaseMicros;
     private long grantedRequest;
 
-    /**
-     * Whether the log starts directly after a snapshot that this member received from another member. The value is true
-     * only if the snapshot was installed since the last restart.
-     */
-    private boolean baseIsInstalled;
-
     Follower(CoreState state) {
         s = state;
     }
@@ -152,11 +146,14 @@ final class Follower {
      */
     private boolean verifyPrefix(AppendRequest m) {
         long known = s.log.termAt(m.prevIndex());
-        if (known == m.prevTerm() || (known == RaftLog.NO_TERM && m.prevIndex() < s.log.firstIndex())) {
-            return true; // If prevIndex is compacted, the request's entries are compared instead.
+        if (known == m.prevTerm()) {
+            return true;
         }
-        if (contradictsCommitted(m.prevIndex(), m.prevTerm(), known)) {
+        if (contradictsCommitted(m.prevIndex(), m.prevTerm(), m)) {
             return false;
+        }
+        if (m.prevIndex() < s.log.firstIndex()) {
+            return true; // The entry at prevIndex is compacted, so the request's entries are compared instead.
         }
         long hint = s.log.lastIndexNotAbove(Math.min(m.prevIndex() - 1, s.log.lastIndex()), m.prevTerm());
         rejection = new AppendResponse(
@@ -175,7 +172,7 @@ final class Follower {
      * Appends the entries that the local log lacks. Existing entries are truncated only from the first actual conflict
      * onward (Ongaro, figure 3.1).
      *
-     * @return false if an installed snapshot from a later leader shows that the sender has been deposed
+     * @return false if the request must be ignored; see {@link #contradictsCommitted}
      */
     private boolean storeEntries(AppendRequest m) {
         List<LogEntry> entries = m.entries();
@@ -189,12 +186,11 @@ final class Follower {
             }
             previousTerm = entry.term();
             if (index <= s.log.lastIndex()) {
-                long known = s.log.termAt(index);
-                if (known == entry.term() || index < s.log.firstIndex() - 1) {
-                    continue;
-                }
-                if (contradictsCommitted(index, entry.term(), known)) {
+                if (contradictsCommitted(index, entry.term(), m)) {
                     return false;
+                }
+                if (s.log.termAt(index) == entry.term() || index < s.log.firstIndex()) {
+                    continue;
                 }
                 s.truncateFrom(index);
             }
@@ -204,27 +200,32 @@ final class Follower {
     }
 
     /**
-     * Handles an append request that conflicts with the local entry at {@code index}, because the terms differ. If the
-     * local entry is uncommitted, the conflict is normal in Raft, and this method returns false.
+     * Checks the leader's entry with the given index and term against this member's committed entries. A compacted
+     * entry can be checked only in part: terms never decrease within a log, so its term is at most the term of the last
+     * compacted entry.
      *
-     * <p>If an append request conflicts with a committed local entry, the Raft core normally stops with an exception.
+     * <p>A contradiction normally stops the Raft core with an exception. However, the request may come from an old
+     * leader that does not yet know of its replacement, while this member already has a snapshot from the new leader.
+     * If that explanation is possible, the member ignores the request. A leader that has not been replaced will commit
+     * the entry, and so rule out the explanation. A member that may have lost log entries does not wait for that,
+     * because the leader may be unable to commit without this member.
      *
-     * <p>A conflict with the last entry of a fetched snapshot normally does not stop the member. The snapshot may come
-     * from a new leader, while the conflicting append request comes from an old leader that does not yet know of its
-     * replacement. The member therefore ignores the request and sends no response. Only a member that is still
-     * recovering lost log entries takes such a conflict seriously and stops.
-     *
-     * @return true if the request must be ignored, or false if the local entry is not committed
+     * @return whether the request must be ignored
      */
-    private boolean contradictsCommitted(long index, long term, long ownTerm) {
-        if (index > s.commitIndex) {
+    private boolean contradictsCommitted(long index, long term, AppendRequest m) {
+        long compared = Math.max(index, s.log.firstIndex() - 1);
+        if (compared > s.commitIndex) {
             return false;
         }
-        if (baseIsInstalled && index == s.log.firstIndex() - 1 && !s.loss.isLost()) {
+        long ownTerm = s.log.termAt(compared);
+        if (ownTerm == RaftLog.NO_TERM || (compared == index ? term == ownTerm : term <= ownTerm)) {
+            return false;
+        }
+        if (s.committedByCheckpoint && index > m.commitIndex() && !s.loss.isLost()) {
             return true;
         }
-        throw s.contradicted("the leader has term " + term + " at committed index " + index
-                + ", but this member has term " + ownTerm);
+        throw s.contradicted("the leader has term " + term + " at index " + index + ", but this member has term "
+                + ownTerm + " at committed index " + compared);
     }
 
     /**
@@ -256,15 +257,6 @@ final class Follower {
     }
 
     /**
-     * Records that this member has compacted its log up to one of its own checkpoints. The log therefore no longer
-     * starts right after a snapshot from another member. The difference matters to {@link #contradictsCommitted}, which
-     * tolerates a leader's conflicting entry only at the last index of such a snapshot.
-     */
-    void compacted() {
-        baseIsInstalled = false;
-    }
-
-    /**
      * Records that this member has installed a snapshot, and schedules an acknowledgement that tells the leader so. The
      * member assumes, without checking, that the snapshot matches the leader's log. No acknowledgement is scheduled if
      * no leader is known, or if this member is still recovering entries that it may have lost.
@@ -275,7 +267,6 @@ final class Follower {
      * majority has voted for B and rejects A's requests.
      */
     void snapshotInstalled(long index, boolean leaderKnown) {
-        baseIsInstalled = true;
         rejection = null;
         if (leaderKnown && !s.loss.isLost()) {
             verifiedIndex = Math.max(index, Math.min(verifiedIndex, s.log.lastIndex()));
@@ -324,10 +315,13 @@ final class Follower {
             ackedRound = leaderRound;
             unanswered = false;
             grantLease(leader);
+            // Ask the leader to skip the compacted entries, so that the next request can be compared. Only ackedIndex
+            // counts toward a commit.
+            long continueAfter = isInDoubt() ? Math.max(verifiedIndex, s.log.firstIndex() - 1) : verifiedIndex;
             s.out.send(
                     leader,
                     new AppendResponse(
-                            s.election.term(), leaderRound, true, ackedIndex, verifiedIndex, 0, 0, 0, grantedRequest));
+                            s.election.term(), leaderRound, true, ackedIndex, continueAfter, 0, 0, 0, grantedRequest));
         }
         if (agrees()) {
             ReadIndexRequest request = s.reads.nextRequest(s.election.term(), s.nowNanos);

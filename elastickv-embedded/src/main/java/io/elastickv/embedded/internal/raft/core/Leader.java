@@ -289,6 +289,7 @@ final class Leader {
             // the leader itself. Now that it has committed an entry of its own term, every future leader will build on
             // this log. An entry that is missing here is gone for good, so end any recovery that is in progress.
             s.markRecovered();
+            s.endAcceptedLoss();
         }
         if (!s.members.selfVotes() && isNoVoter() && transferTarget == null) {
             String successor = s.replication.bestVoter();

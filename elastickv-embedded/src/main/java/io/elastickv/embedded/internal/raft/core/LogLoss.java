@@ -6,7 +6,7 @@ package io.elastickv.embedded.internal.raft.core;
  *
  * @param upToTerm the highest term whose acknowledged entries may be missing, or 0 if the log is intact
  * @param accepted whether an operator has accepted data loss on this member. If true, the group may continue without
- *     the entries that all members have lost.
+ *     the entries that all members have lost. The acceptance ends when the member has rejoined its group.
  */
 public record LogLoss(long upToTerm, boolean accepted) {
 

@@ -44,14 +44,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A follower cannot compare its log with the leader's log if the leader sends only entries that the follower has
  * already compacted. To get newer entries, the follower sends a {@link MemoryLost} request, as it would after losing
  * entries. The leader then forgets the follower's position, and searches backward from the end of its own log for an
- * entry that both logs share.
- *
- * <p>Comparing a member's log with the leader's log stops the member's Raft core in two cases:
- *
- * <ul>
- *   <li>The member's log has no entry in common with the leader's log.
- *   <li>The member has committed an entry that differs from the leader's entry.
- * </ul>
+ * entry that both logs share. The search has no time limit, because a slow search proves nothing about the logs. Only
+ * an entry of the leader that contradicts the follower's committed entries stops the follower's Raft core.
  *
  * <p>A member whose log conflicts with the leader's log stops, and normally keeps its data. In two cases, the member
  * may instead discard its data and copy the leader's (see {@link CoreState#contradicted}):
@@ -63,22 +57,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class LogLossRecovery {
 
-    /**
-     * How long this member searches for an entry that both its own log and a new leader's log contain, in election
-     * timeouts. If no common entry is found in that time, the member's Raft core stops.
-     *
-     * <p>A member does not conclude immediately that its log has no entry in common with the leader's log. The member
-     * waits for two reasons:
-     *
-     * <ul>
-     *   <li>The leader needs time to search backward from the end of its log for a matching entry.
-     *   <li>This member may be comparing its log with the log of a leader that has already been replaced. For example,
-     *       the member still follows the old leader A, but has installed a snapshot from the new leader B, and so
-     *       shares no entry with A. Waiting solves the problem, because A steps down within one election timeout.
-     * </ul>
-     */
-    private static final int VERIFICATION_TIMEOUTS = 3;
-
     private final CoreState s;
     private final Follower follower;
 
@@ -88,8 +66,6 @@ final class LogLossRecovery {
     private long recoverUpTo;
     private long askedAtNanos;
     private long matchedAtNanos;
-    /** The time at which this member first learned of the current leader. */
-    private long leaderSinceNanos;
 
     /**
      * Creates the recovery state when the member starts.
@@ -109,7 +85,6 @@ final class LogLossRecovery {
     void forgetLeader() {
         asked = false;
         answered = false;
-        leaderSinceNanos = s.nowNanos;
     }
 
     /**
@@ -123,15 +98,7 @@ final class LogLossRecovery {
     }
 
     void onRecoverUpTo(RecoverUpTo m) {
-        if (m.context() != context) {
-            return;
-        }
-        if (follower.isInDoubt()
-                && s.nowNanos - leaderSinceNanos > VERIFICATION_TIMEOUTS * s.config.electionTimeoutNanos()) {
-            throw s.contradicted("the log of the leader, which ends at " + m.lastIndex()
-                    + ", has no entry in common with the log of this member, which begins at " + s.log.firstIndex());
-        }
-        if (!answered) {
+        if (m.context() == context && !answered) {
             answered = true;
             recoverUpTo = m.lastIndex();
             recovered();
@@ -145,6 +112,9 @@ final class LogLossRecovery {
     void recovered() {
         if (isLost() && answered && follower.ackableIndex() >= recoverUpTo) {
             s.markRecovered();
+        }
+        if (follower.verifiedIndex() > 0) {
+            s.endAcceptedLoss();
         }
     }
 

@@ -141,6 +141,11 @@ final class Progress {
         window.clear();
     }
 
+    /** Gives up the requests in flight because the follower is unreachable, and keeps what is known of its position. */
+    void probeAgain() {
+        probeFrom(state == State.REPLICATE ? Math.max(matchIndex, window.arrivedIndex()) + 1 : nextIndex);
+    }
+
     void replicateFrom(long next) {
         state = State.REPLICATE;
         snapshotFloor = 0;

@@ -68,6 +68,8 @@ public final class RaftCore {
     private Effects handedOut = new Effects();
     /** Whether the timers were extended for a process pause and no message from another member has arrived since. */
     private boolean pauseCompensated;
+    /** Whether the clock has advanced since the timers were last checked. */
+    private boolean timersUnchecked;
 
     private long reportedCommitIndex;
     private Role reportedRole = Role.FOLLOWER;
@@ -119,8 +121,7 @@ public final class RaftCore {
     // ------------------------------------------------------------------------------------------------ events
 
     /**
-     * Advances the Raft core's clock. In each event-loop iteration, this method must be called before any other event
-     * is passed to the core. The caller must also follow one of two schedules:
+     * Advances the Raft core's clock and handles the expired timers. The caller must follow one of two schedules:
      *
      * <ul>
      *   <li>Call this method at least twice per heartbeat interval.
@@ -134,24 +135,14 @@ public final class RaftCore {
     public void tick(long nowNanos, long wallMillis) {
         s.checkUsable();
         s.wallMillis = wallMillis;
-        long gap = nowNanos - s.nowNanos;
-        if (gap <= 0) {
+        advanceClock(nowNanos);
+        if (!timersUnchecked) {
             return;
         }
+        timersUnchecked = false;
         if (quiescence.isQuiescent()) {
-            s.nowNanos = nowNanos;
             tickQuiescent();
             return;
-        }
-        long late = gap <= s.config.heartbeatIntervalNanos() ? 0 : Math.min(gap, nowNanos - nextDeadlineNanos());
-        s.nowNanos = nowNanos;
-        if (late > s.config.heartbeatIntervalNanos() && !pauseCompensated) {
-            // This process was paused past a timer's deadline. The peers may only seem silent because their messages
-            // are still queued, so extend the timers. Extend the timers only once until the next message arrives.
-            // Otherwise the timers of a process that always runs late would never expire.
-            pauseCompensated = true;
-            s.election.compensateForPause(late + 2 * s.config.heartbeatIntervalNanos(), nowNanos);
-            s.replication.compensateForPause(late + 2 * s.config.heartbeatIntervalNanos(), nowNanos);
         }
         String known = s.election.leader();
         s.reads.expire(nowNanos, known, s.out);
@@ -172,6 +163,30 @@ public final class RaftCore {
                         || snapshotNeed.dueInNanos(known) <= 0
                         || lostMemory.dueInNanos(known) <= 0)) {
             s.workPending = true;
+        }
+    }
+
+    /**
+     * Advances the clock, but leaves the expired timers to the next {@link #tick}. In each event-loop iteration, one of
+     * the two methods must be called before any other event is passed to the core. The messages that were queued during
+     * a pause of the process are then handled at the current time, and before a timer concludes that a peer is silent.
+     */
+    public void advanceClock(long nowNanos) {
+        long gap = nowNanos - s.nowNanos;
+        if (gap <= 0) {
+            return;
+        }
+        long heartbeat = s.config.heartbeatIntervalNanos();
+        long late = gap <= heartbeat || isQuiescent() ? 0 : Math.min(gap, nowNanos - nextDeadlineNanos());
+        s.nowNanos = nowNanos;
+        timersUnchecked = true;
+        if (late > heartbeat && !pauseCompensated) {
+            // This process was paused past a timer's deadline. The peers may only seem silent because their messages
+            // are still queued, so extend the timers. Extend the timers only once until the next message arrives.
+            // Otherwise the timers of a process that always runs late would never expire.
+            pauseCompensated = true;
+            s.election.compensateForPause(late + 2 * heartbeat, nowNanos);
+            s.replication.compensateForPause(late + 2 * heartbeat, nowNanos);
         }
     }
 
@@ -367,7 +382,6 @@ public final class RaftCore {
         }
         if (index >= s.log.firstIndex()) {
             s.compact(index);
-            follower.compacted();
         }
     }
 
@@ -585,7 +599,7 @@ public final class RaftCore {
         progress.reachable = reachable;
         if (s.election.isLeader()) {
             if (!reachable) {
-                progress.probeFrom(progress.matchIndex + 1);
+                progress.probeAgain();
             }
             s.workPending = true;
         } else if (!reachable && peer.equals(s.election.leader())) {
@@ -752,6 +766,11 @@ public final class RaftCore {
      */
     public boolean memoryLost() {
         return lostMemory.isLost();
+    }
+
+    /** Returns whether the operator's acceptance of data loss still applies; see {@link LogLoss#accepted}. */
+    public boolean acceptsLoss() {
+        return s.loss.accepted();
     }
 
     /** Returns the index of the last entry, whether durable or not. */

@@ -116,7 +116,8 @@ public sealed interface RaftMessage {
      * @param matchIndex the index up to which the follower's log is durable <em>and</em> is known to match this
      *     leader's log in this term
      * @param verifiedIndex the index up to which the follower's log is known to match the leader's log, whether or not
-     *     the entries are durable; 0 if the request was rejected
+     *     the entries are durable; 0 if the request was rejected. A follower that has compacted all entries of the
+     *     request reports its last compacted index, so that the leader continues from there.
      * @param rejectedIndex the {@code prevIndex} that did not match; 0 if the request matched
      * @param rejectHintIndex the highest index at which the follower's log can match; 0 if the request matched
      * @param rejectHintTerm the term of the follower's entry at {@code rejectHintIndex}

@@ -27,6 +27,7 @@ final class ScriptedCluster {
         HardState durableState = HardState.INITIAL;
         SimLog durableLog = new SimLog();
         boolean memoryLost;
+        boolean acceptsLoss;
         long appliedIndex;
         final List<HardState> heldStates = new ArrayList<>();
         final List<LogEntry> heldEntries = new ArrayList<>();
@@ -146,7 +147,7 @@ final class ScriptedCluster {
                         log.entries(),
                         log.configurationAt(log.baseIndex()),
                         log.configurationEntries(),
-                        node.memoryLost),
+                        new LogLoss(node.memoryLost ? Math.max(1, node.durableState.term()) : 0, node.acceptsLoss)),
                 nowNanos,
                 nowNanos / MILLI,
                 new SplittableRandom(names.indexOf(name) + 1));
@@ -280,6 +281,13 @@ final class ScriptedCluster {
     void loseMemory(String name, long lastIndex) {
         node(name).durableLog.truncateTo(lastIndex);
         node(name).memoryLost = true;
+    }
+
+    /** Restarts a node whose operator has accepted data loss. */
+    void restartAcceptingLoss(String name) {
+        crash(name);
+        node(name).acceptsLoss = true;
+        start(name);
     }
 
     void campaign(String name) {

@@ -36,10 +36,11 @@ class SimulationTest {
     @Test
     void noHealthyReplicaReportsALossAfterLongPauses() {
         long longPauses = 0;
-        for (long seed = FROM; seed <= TO; seed++) {
+        long last = FROM + (TO - FROM) / 3; // These runs are about three times as long as the others.
+        for (long seed = FROM; seed <= last; seed++) {
             longPauses += run(seed, new SimMutation(SimCluster.Profile.LONG_PAUSES)).faults.pauses.longPauses;
         }
-        assertThat(longPauses).isGreaterThanOrEqualTo(TO - FROM);
+        assertThat(longPauses).isGreaterThanOrEqualTo(last - FROM);
     }
 
     private static SimCluster run(long seed, SimMutation mutation) {
