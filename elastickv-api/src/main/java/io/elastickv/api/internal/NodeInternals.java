@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,9 +56,24 @@ public interface NodeInternals {
      */
     AsyncKeyValueStore directStore();
 
-    /** A transaction that supports {@link NodeInternals#allowOnFullNode}. */
+    /** The operations of a transaction that only this project's modules use. */
     interface InternalTransaction {
+        /** See {@link NodeInternals#allowOnFullNode}. */
         void allowOnFullNode();
+
+        /**
+         * Runs code that reads many keys one after another, without a request for each key (ADR 0074).
+         *
+         * <p>The code may run several times. Every run but the last may see wrong data, and its result, exception and
+         * writes are discarded. The last run sees only the transaction's snapshot. The code must let all exceptions of
+         * the transaction propagate, and must call {@link #step} in every loop that wrong data could make endless.
+         */
+        default <T> T withBatchedReads(Supplier<T> code) {
+            return code.get();
+        }
+
+        /** Lets {@link #withBatchedReads} end a run that has seen wrong data and no longer reads new keys. */
+        default void step() {}
     }
 
     /**
@@ -73,6 +89,16 @@ public interface NodeInternals {
 
     /** Returns whether this node knows that the cluster has activated cluster version 3. */
     boolean supportsCollections();
+
+    /** Returns whether this node knows that the cluster has activated cluster version 4. */
+    default boolean isFourthVersionActive() {
+        return false;
+    }
+
+    /** Returns a future that completes when {@link #isFourthVersionActive} is true, or fails after a timeout. */
+    default CompletableFuture<?> awaitFourthVersion() {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException("cluster version 4"));
+    }
 
     /**
      * Returns a future that completes when the version of a key differs from {@code version}. The future may also

@@ -106,8 +106,11 @@ final class Execution {
     /** The keys that did not exist when a command named them. Empty unless {@link #notifiesOfNewKeys} is true. */
     private final Set<Bytes> absent = new HashSet<>();
 
-    /** Identifies the next command: the index of the step in the upper half, and a count of its commands below. */
-    private long position;
+    /**
+     * Identifies the next command: the index of the step in the upper half, and a count of its commands below. The
+     * value is negative before the first pass.
+     */
+    private long position = -1;
 
     private boolean wrote;
 
@@ -154,26 +157,42 @@ final class Execution {
                 return Replies.NULL_ARRAY;
             }
         }
+        return transaction instanceof NodeInternals.InternalTransaction internal
+                ? internal.withBatchedReads(this::runPasses)
+                : runPasses();
+    }
+
+    /** Runs the commands from the start. This method may be called again if the transaction's reads were wrong. */
+    private Reply runPasses() {
+        undone.clear();
+        halfwayFailures = 0;
         while (true) {
+            if (position >= 0) {
+                discardPass();
+            }
             try {
                 return pass();
             } catch (Abort abort) {
-                keyspace = newKeyspace();
-                random = new SplittableRandom(seed);
-                outbox = null;
-                messageBytes = 0;
-                wrote = false;
-                grew = false;
-                expiring.clear();
-                absent.clear();
-                stringsInMemory.clear();
-                readBytes = 0;
-                copiedBytes = 0;
                 if (abort.getMessage() != null) {
+                    discardPass();
                     return Reply.error(abort.getMessage());
                 }
             }
         }
+    }
+
+    private void discardPass() {
+        keyspace = newKeyspace();
+        random = new SplittableRandom(seed);
+        outbox = null;
+        messageBytes = 0;
+        wrote = false;
+        grew = false;
+        expiring.clear();
+        absent.clear();
+        stringsInMemory.clear();
+        readBytes = 0;
+        copiedBytes = 0;
     }
 
     /** Writes the changes and the messages of the commands to the transaction. */
@@ -226,6 +245,9 @@ final class Execution {
             return skipped.error();
         }
         checkTimeout();
+        if (transaction instanceof NodeInternals.InternalTransaction internal) {
+            internal.step();
+        }
         long changesBefore = changeCount();
         try {
             Reply reply = code.run(invocation);

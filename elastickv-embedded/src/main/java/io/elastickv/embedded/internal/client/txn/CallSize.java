@@ -53,6 +53,20 @@ final class CallSize {
         }
     }
 
+    /** Returns an action that forgets all keys and bytes that are added after this call. */
+    Runnable mark() {
+        List<Bytes> keysBefore = List.copyOf(keys);
+        long bytesBefore = bytes;
+        int rangeEntriesBefore = rangeEntries;
+        return () -> {
+            keys.clear();
+            keys.addAll(keysBefore);
+            bytes = bytesBefore;
+            rangeEntries = rangeEntriesBefore;
+            slot = NO_SLOT;
+        };
+    }
+
     /** Returns the number of entries that the transaction may still read from key ranges before reaching the limit. */
     int rangeEntriesLeft() {
         return Transaction.MAX_RANGE_ENTRIES - rangeEntries;
