@@ -58,7 +58,7 @@ public interface Backups {
      * @param file the file to create; an existing file is never overwritten
      * @param timeout the maximum duration of the whole export
      * @return a description of the backup
-     * @throws InvalidRequestException if the file already exists
+     * @throws InvalidRequestException if the file already exists, or the path contains an unresolved placeholder
      * @throws UnavailableException if the export did not finish within the timeout. The cause is a shard whose leader
      *     was unreachable, or lost its leadership during the export. No file is created.
      */
@@ -73,7 +73,7 @@ public interface Backups {
      * @param listener is called frequently on the calling thread, and should return quickly; an exception from the
      *     listener aborts the export
      * @return a description of the backup
-     * @throws InvalidRequestException if the file already exists
+     * @throws InvalidRequestException if the file already exists, or the path contains an unresolved placeholder
      * @throws UnavailableException if the export could not be completed within the timeout; no file is created
      */
     default BackupInfo exportTo(Path file, Duration timeout, Consumer<Progress> listener) {

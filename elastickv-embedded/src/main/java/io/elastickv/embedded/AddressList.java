@@ -27,6 +27,7 @@ final class AddressList {
     static List<PeerAddress> parse(String field, Collection<String> texts) {
         List<PeerAddress> parsed = new ArrayList<>();
         for (String text : texts) {
+            SettingChecks.resolved(field, text);
             for (String address : SEPARATORS.split(text)) {
                 if (!address.isEmpty()) {
                     parsed.add(parse(field, texts, address));

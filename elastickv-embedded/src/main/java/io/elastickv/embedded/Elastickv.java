@@ -339,6 +339,9 @@ public final class Elastickv {
      * {@link #storageless} node needs this setting. There is deliberately no default, so that data never goes to a
      * temporary directory by accident.
      *
+     * <p>{@link #start} refuses a path with an unresolved placeholder, such as <code>${DATA_DIR}/kv</code>, unless a
+     * directory of exactly that name exists.
+     *
      * @param directory the data directory; a leading {@code ~} stands for the user's home directory
      * @return this builder
      */
@@ -765,7 +768,7 @@ public final class Elastickv {
             throw new IllegalArgumentException(
                     "dataDirectory is not set: set the directory for the node's data, or call storageless()");
         }
-        Path directory = dataDirectory == null ? null : HomeDirectory.resolve(dataDirectory);
+        Path directory = dataDirectory == null ? null : DataPath.resolve(nodeName, dataDirectory);
         SettingChecks.zone(zone);
         SettingChecks.range("maxClusterVersion", maxClusterVersion, ClusterVersion.FIRST, Short.MAX_VALUE);
         SettingChecks.range("shards", shards, 1, KeySlot.COUNT);

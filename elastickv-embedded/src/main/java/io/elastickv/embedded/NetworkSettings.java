@@ -43,6 +43,8 @@ final class NetworkSettings {
      */
     NodeConfig.Network check(@Nullable Path directory) {
         boolean storageless = directory == null;
+        SettingChecks.resolved("founder", founder);
+        SettingChecks.resolved("bindAddress", bindAddress == null ? null : bindAddress.host());
         PeerAddress address = address(storageless);
         if (directory != null) {
             // Compare the node's address with the seeds and join settings only if the node is new. An existing member

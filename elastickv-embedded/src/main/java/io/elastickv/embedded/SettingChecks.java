@@ -1,5 +1,6 @@
 package io.elastickv.embedded;
 
+import io.elastickv.api.internal.Placeholders;
 import io.elastickv.embedded.internal.common.NodeNames;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.time.Duration;
@@ -16,8 +17,17 @@ final class SettingChecks {
 
     private SettingChecks() {}
 
+    /** Refuses a value that contains an unresolved placeholder. The value must not be a secret. */
+    static void resolved(String field, @Nullable String value) {
+        if (value != null && Placeholders.occursIn(value)) {
+            throw new IllegalArgumentException(
+                    field + " = " + value + ": the value contains an unresolved placeholder; define the variable");
+        }
+    }
+
     /** Validates and returns the node's name, which is required. */
     static String name(@Nullable String name) {
+        resolved("name", name);
         if (name == null || !NodeNames.isValid(name)) {
             throw new IllegalArgumentException("name = " + name
                     + ": " + NodeNames.RULE
@@ -28,6 +38,7 @@ final class SettingChecks {
 
     /** Validates the name of a zone. An empty name means that the node has no zone. */
     static void zone(String zone) {
+        resolved("zone", zone);
         if (!zone.isEmpty() && !NodeNames.isValid(zone)) {
             throw new IllegalArgumentException("zone = " + zone
                     + ": must be up to 64 letters, digits, '.', '_' or '-', and start with a letter or a digit");
@@ -40,6 +51,7 @@ final class SettingChecks {
      * @param port the port, or -1 if no port was configured
      */
     static void address(String host, int port) {
+        resolved("address: host", host);
         if (host.isBlank()) {
             throw new IllegalArgumentException("address: the host must not be empty");
         }

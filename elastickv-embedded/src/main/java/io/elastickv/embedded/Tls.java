@@ -1,5 +1,6 @@
 package io.elastickv.embedded;
 
+import io.elastickv.api.internal.ConfiguredPaths;
 import io.elastickv.api.internal.Placeholders;
 import io.elastickv.embedded.internal.tls.Contexts;
 import io.elastickv.embedded.internal.tls.NamedPeerContext;
@@ -67,9 +68,12 @@ public final class Tls implements Supplier<SSLContext> {
      * @throws IllegalArgumentException if a file is missing or invalid; the message names the file and the reason
      */
     public static Tls pem(Path certificate, Path privateKey, Path authorities) {
-        List<Path> files = List.of(certificate, privateKey, authorities);
+        List<Path> files = List.of(
+                ConfiguredPaths.resolve("certificate", certificate),
+                ConfiguredPaths.resolve("privateKey", privateKey),
+                ConfiguredPaths.resolve("authorities", authorities));
         return of(new ReloadingContext(
-                files, () -> PemFiles.context(certificate, privateKey, authorities), System::nanoTime));
+                files, () -> PemFiles.context(files.get(0), files.get(1), files.get(2)), System::nanoTime));
     }
 
     /**
@@ -97,9 +101,11 @@ public final class Tls implements Supplier<SSLContext> {
      *     file and the reason
      */
     public static Tls keyStore(Path file, String password, Path trustStore, String trustPassword) {
+        Path keys = ConfiguredPaths.resolve("keyStore", file);
+        Path trusted = ConfiguredPaths.resolve("trustStore", trustStore);
         return of(new ReloadingContext(
-                List.of(file, trustStore),
-                () -> Contexts.ofStores(file, password, trustStore, trustPassword),
+                List.of(keys, trusted),
+                () -> Contexts.ofStores(keys, password, trusted, trustPassword),
                 System::nanoTime));
     }
 

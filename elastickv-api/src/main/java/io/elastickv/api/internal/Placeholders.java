@@ -71,6 +71,17 @@ public final class Placeholders {
         return value;
     }
 
+    /**
+     * Returns whether a text has the form of a placeholder anywhere. Unlike {@link #requireResolved}, this method makes
+     * no exception for random text, so it suits names and paths.
+     *
+     * @param text the value of a setting
+     * @return true if the text contains a placeholder
+     */
+    public static boolean occursIn(String text) {
+        return PLACEHOLDER.matcher(text).find();
+    }
+
     private static boolean containsPlaceholder(String value) {
         List<String> found =
                 PLACEHOLDER.matcher(value).results().map(MatchResult::group).toList();

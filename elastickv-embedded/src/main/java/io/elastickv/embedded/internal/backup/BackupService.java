@@ -5,8 +5,10 @@ import io.elastickv.api.Backups;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ImportMode;
 import io.elastickv.api.ImportResult;
+import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.ConfiguredPaths;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.ClusterVersion;
@@ -119,10 +121,20 @@ public final class BackupService implements Backups, AutoCloseable {
     @Override
     public BackupInfo exportTo(Path file, Duration timeout, Consumer<Progress> listener) {
         Objects.requireNonNull(listener, "listener");
-        BackupInfo info =
-                export(Objects.requireNonNull(file, "file").toAbsolutePath(), Bytes.empty(), timeout, listener);
-        LOG.info("exported {} entries of {} shards to {}", info.entries(), info.shards(), file.toAbsolutePath());
+        Path target = resolve(file);
+        BackupInfo info = export(target, Bytes.empty(), timeout, listener);
+        LOG.info("exported {} entries of {} shards to {}", info.entries(), info.shards(), target);
         return info;
+    }
+
+    private static Path resolve(Path file) {
+        try {
+            return ConfiguredPaths.resolve("file", Objects.requireNonNull(file, "file"))
+                    .toAbsolutePath();
+        } catch (IllegalArgumentException e) {
+            throw new InvalidRequestException(
+                    InvalidRequestException.Reason.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+        }
     }
 
     private BackupInfo export(Path file, Bytes prefix, Duration timeout, Consumer<Progress> listener) {
@@ -157,12 +169,12 @@ public final class BackupService implements Backups, AutoCloseable {
         Objects.requireNonNull(mode, "mode");
         TokenFloor tokens = new TokenFloor(node.store, node.version, node.wallMillis);
         return new Importer(files, node.store, tokens, () -> closed)
-                .run(file.toAbsolutePath(), mode, deadline(timeout), listener);
+                .run(resolve(file), mode, deadline(timeout), listener);
     }
 
     @Override
     public BackupInfo verify(Path file) {
-        return Importer.verify(files, file.toAbsolutePath());
+        return Importer.verify(files, resolve(file));
     }
 
     @Override

@@ -47,6 +47,7 @@ public abstract class DataDirectory implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
     private static final String WRITABLE = "it must be a directory that this process can write to";
+    private static final int MAX_IDENTITY_BYTES = 4_096;
     private static final Pattern NODE_ID = Pattern.compile("[0-9a-f]{32}");
     private static final Pattern INCARNATION = Pattern.compile("[0-9]{1,18}");
 
@@ -135,6 +136,28 @@ public abstract class DataDirectory implements AutoCloseable {
             closeQuietly(lock);
             throw e;
         }
+    }
+
+    /** Returns whether a node of either engine has used the directory, even if its identity file is lost. */
+    public static boolean hasNode(Path directory) {
+        return Stream.of(IDENTITY, WAL, CHECKPOINTS).map(directory::resolve).anyMatch(Files::exists);
+    }
+
+    /** Returns whether the directory has a readable identity file, of either engine, that names the given node. */
+    public static boolean belongsTo(Path directory, String nodeName) {
+        Path file = directory.resolve(IDENTITY);
+        try {
+            for (Engine engine : Engine.values()) {
+                if (Files.isRegularFile(file)
+                        && Files.size(file) <= MAX_IDENTITY_BYTES
+                        && CheckedText.hasKind(file, engine.kind)) {
+                    return Files.readAllLines(file).contains("name=" + nodeName);
+                }
+            }
+        } catch (IOException e) {
+            LOG.debug("Cannot read {}.", file, e);
+        }
+        return false;
     }
 
     private static void checkEngine(Path directory, Engine engine) throws IOException {

@@ -1,0 +1,114 @@
+package io.elastickv.embedded;
+
+import io.elastickv.api.internal.ConfiguredPaths;
+import io.elastickv.embedded.internal.node.directory.DataDirectory;
+import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Turns the setting {@code dataDirectory} into the directory that the node opens.
+ *
+ * <p>Earlier releases took a path such as <code>${DATA_DIR}/kv</code> literally, and stored data in a directory of that
+ * name. Such a directory stays in use. When the operator later defines the variable, the setting names a new directory,
+ * in which the node would start empty. A new node therefore first looks for its data under such a literal name.
+ */
+final class DataPath {
+    private static final Logger LOG = LoggerFactory.getLogger(DataPath.class);
+
+    private DataPath() {}
+
+    /**
+     * Returns the directory of a node.
+     *
+     * @throws IllegalArgumentException if the path contains unresolved text and does not exist
+     * @throws IllegalStateException if the directory is new, and the node has data under a literal name
+     */
+    static Path resolve(String node, Path configured) {
+        boolean literal = DataDirectory.hasNode(configured);
+        Path directory = literal ? configured : ConfiguredPaths.expandHome(configured);
+        if (!DataDirectory.hasNode(directory)) {
+            refuseIfDataIsElsewhere(node, directory);
+        }
+        Optional<String> problem = ConfiguredPaths.problem(directory);
+        if (problem.isPresent() && !Files.exists(directory)) {
+            throw new IllegalArgumentException("dataDirectory = " + configured + ": " + problem.get()
+                    + ". If the name is intended, create the directory first");
+        }
+        if (problem.isPresent()) {
+            LOG.warn(
+                    "dataDirectory = {}: the path is taken literally, because the directory {} exists. That directory"
+                            + " may be outside the intended volume. To correct the path, stop node {}, move the"
+                            + " directory to the intended place, and then change the setting.",
+                    configured,
+                    directory.toAbsolutePath(),
+                    node);
+        }
+        return directory;
+    }
+
+    private static void refuseIfDataIsElsewhere(String node, Path directory) {
+        Path absolute = directory.toAbsolutePath().normalize();
+        Set<Path> parents = new LinkedHashSet<>();
+        parents.add(directory.getFileSystem().getPath("").toAbsolutePath());
+        for (Path parent = absolute.getParent(); parent != null; parent = parent.getParent()) {
+            parents.add(parent);
+        }
+        for (Path parent : parents) {
+            for (Path literal : literalNames(parent)) {
+                Optional<Path> found = find(node, literal, absolute);
+                if (found.isPresent()) {
+                    throw new IllegalStateException("dataDirectory = " + directory + ": the directory has no data, but"
+                            + " node " + node + " has data in " + found.get() + ", whose path was taken literally at"
+                            + " an earlier start. If the node last ran in that directory, move its contents to "
+                            + absolute + ". Otherwise, remove that directory");
+                }
+            }
+        }
+    }
+
+    /**
+     * Looks for the node's data in {@code directory} and below. The search follows only names that {@code intended}
+     * contains and names with unresolved text, so it never walks a large tree.
+     */
+    private static Optional<Path> find(String node, Path directory, Path intended) {
+        if (DataDirectory.belongsTo(directory, node)) {
+            return Optional.of(directory);
+        }
+        List<Path> children = literalNames(directory);
+        intended.forEach(name -> children.add(directory.resolve(name)));
+        return children.stream()
+                .filter(child -> Files.isDirectory(child) && !Files.isSymbolicLink(child))
+                .flatMap(child -> find(node, child, intended).stream())
+                .findFirst();
+    }
+
+    private static List<Path> literalNames(Path parent) {
+        List<Path> found = new ArrayList<>();
+        if (Files.isDirectory(parent)) {
+            try (DirectoryStream<Path> entries = Files.newDirectoryStream(parent, DataPath::isLiteral)) {
+                entries.forEach(found::add);
+            } catch (IOException | DirectoryIteratorException e) {
+                LOG.debug("Cannot search {} for the data of an earlier start.", parent, e);
+            }
+        }
+        return found;
+    }
+
+    private static boolean isLiteral(Path entry) {
+        Path name = entry.getFileName();
+        // A slash in a placeholder, as in ${DIR:/data}, splits the placeholder into several names.
+        return name != null
+                && (name.toString().contains("${")
+                        || ConfiguredPaths.problem(name).isPresent());
+    }
+}
