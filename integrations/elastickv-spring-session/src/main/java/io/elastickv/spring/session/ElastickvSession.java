@@ -1,8 +1,6 @@
 package io.elastickv.spring.session;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.api.Codec;
-import io.elastickv.api.CodecException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -20,16 +18,22 @@ import org.springframework.session.SessionIdGenerator;
  * One request's copy of a session in an {@link ElastickvSessionRepository}. The copy tracks the changes that the
  * request makes. Saving the session applies only those changes to the stored session.
  *
+ * <p>An attribute that cannot be decoded, for example because its class has changed, is absent from this copy. The
+ * stored bytes stay until a request sets or removes the attribute, because other instances may still be able to read
+ * them. See {@link ElastickvSessionRepository#setFailOnUnreadableAttributes}.
+ *
  * <p>After modifying an attribute's object, call {@link #setAttribute} again so that the change is saved. This class is
  * thread-safe.
  */
 public final class ElastickvSession implements Session {
-    private final Codec<Object> codec;
+    private final AttributeCodec codec;
     private final SessionIdGenerator ids;
     private final Map<String, Object> decoded = new HashMap<>();
     private final Set<String> changed = new HashSet<>();
+    private final Set<String> unreadable = new HashSet<>();
     private final Consumer<ElastickvSession> renewal;
     private SessionState base;
+    private boolean unreadableRequested;
     private Instant latestAccessWithoutRewrite;
     private String id;
     private @Nullable String storedId;
@@ -50,7 +54,7 @@ public final class ElastickvSession implements Session {
             @Nullable String storedId,
             SessionState base,
             Optional<Instant> expiresAt,
-            Codec<Object> codec,
+            AttributeCodec codec,
             SessionIdGenerator ids,
             Consumer<ElastickvSession> renewal) {
         this.id = id;
@@ -78,22 +82,36 @@ public final class ElastickvSession implements Session {
     // The unchecked cast is required by the method signature that Spring defines.
     @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
     public synchronized <T> @Nullable T getAttribute(String name) {
+        decode(name);
+        unreadableRequested |= unreadable.contains(name);
+        return (T) decoded.get(name);
+    }
+
+    private void decode(String name) {
         Bytes bytes = base.attributes().get(name);
-        if (bytes != null && !changed.contains(name) && !decoded.containsKey(name)) {
-            try {
-                decoded.put(name, codec.decode(bytes));
-            } catch (RuntimeException e) {
-                // Omit the cause, because its message may quote the attribute's value.
-                throw new CodecException("the session attribute " + name + " cannot be read as " + codec.typeName()
-                        + ": " + e.getClass());
+        if (bytes != null && !changed.contains(name) && !decoded.containsKey(name) && !unreadable.contains(name)) {
+            Object value = codec.decode(name, bytes);
+            if (value == null) {
+                unreadable.add(name);
+            } else {
+                decoded.put(name, value);
             }
         }
-        return (T) decoded.get(name);
+    }
+
+    /** Returns whether {@link #getAttribute} has returned null for an attribute that is stored but unreadable. */
+    synchronized boolean wasUnreadableRequested() {
+        return unreadableRequested;
     }
 
     @Override
     public synchronized Set<String> getAttributeNames() {
         Set<String> names = new HashSet<>(base.attributes().keySet());
+        if (!codec.failsOnUnreadable()) {
+            // Callers expect a value for each name.
+            names.forEach(this::decode);
+            names.removeAll(unreadable);
+        }
         names.removeAll(changed);
         names.addAll(decoded.keySet());
         return names;
@@ -102,6 +120,7 @@ public final class ElastickvSession implements Session {
     @Override
     public synchronized void setAttribute(String name, @Nullable Object value) {
         changed.add(name);
+        unreadable.remove(name);
         if (value == null) {
             decoded.remove(name);
         } else {

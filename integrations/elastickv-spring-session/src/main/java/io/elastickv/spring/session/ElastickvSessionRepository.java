@@ -55,7 +55,7 @@ public final class ElastickvSessionRepository
     private static final Log LOG = LogFactory.getLog(ElastickvSessionRepository.class);
 
     private final SessionStorage storage;
-    private final Codec<Object> attributes;
+    private final AttributeCodec attributes;
     private @Nullable Duration maxInactive;
     private Duration fallbackMaxInactive = MapSession.DEFAULT_MAX_INACTIVE_INTERVAL;
     private IndexResolver<Session> resolver = new PrincipalNameIndexResolver<>();
@@ -96,7 +96,7 @@ public final class ElastickvSessionRepository
      */
     public ElastickvSessionRepository(ElastickvNode node, String mapName, Codec<Object> attributes) {
         this.storage = new SessionStorage(node, mapName);
-        this.attributes = Objects.requireNonNull(attributes, "attributes");
+        this.attributes = new AttributeCodec(Objects.requireNonNull(attributes, "attributes"));
     }
 
     /**
@@ -128,6 +128,17 @@ public final class ElastickvSessionRepository
      */
     public void setPublishEvents(boolean enabled) {
         publishEvents = enabled;
+    }
+
+    /**
+     * Sets what happens to an attribute that cannot be decoded, for example because a deployment has changed or removed
+     * its class. By default, the session behaves as if the attribute were absent, and the repository logs the class and
+     * the cause once.
+     *
+     * @param fail true if {@code getAttribute} should throw a {@link io.elastickv.api.CodecException} instead
+     */
+    public void setFailOnUnreadableAttributes(boolean fail) {
+        attributes.failOnUnreadable(fail);
     }
 
     @Override
@@ -275,7 +286,16 @@ public final class ElastickvSessionRepository
     }
 
     private Map<String, String> resolveIndexes(String id, SessionState state) {
-        return resolver.resolveIndexesFor(snapshot(id, state));
+        ElastickvSession session = snapshot(id, state);
+        Map<String, String> resolved = resolver.resolveIndexesFor(session);
+        if (!session.wasUnreadableRequested()) {
+            return resolved;
+        }
+        // The user is still logged in on instances that can read the attribute. Keep the stored index values, so that
+        // an application that ends all sessions of a user still finds this session.
+        Map<String, String> kept = new HashMap<>(state.indexes());
+        kept.putAll(resolved);
+        return kept;
     }
 
     /** Returns a session for listeners and index resolvers, which never writes to the store by itself. */

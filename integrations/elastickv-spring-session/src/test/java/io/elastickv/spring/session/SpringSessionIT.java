@@ -166,6 +166,8 @@ class SpringSessionIT {
         var session = text.createSession();
         session.setAttribute(PRINCIPAL, "secret");
         text.save(session);
+        assertThat(a.findById(session.getId()).<Object>getAttribute(PRINCIPAL)).isNull();
+        a.setFailOnUnreadableAttributes(true);
         assertThatThrownBy(() -> a.findById(session.getId()).getAttribute(PRINCIPAL))
                 .isInstanceOf(CodecException.class)
                 .hasMessageNotContaining("secret");
