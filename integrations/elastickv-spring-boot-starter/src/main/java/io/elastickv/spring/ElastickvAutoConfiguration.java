@@ -74,7 +74,7 @@ public final class ElastickvAutoConfiguration {
         try {
             return launcher.launch();
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("check the properties elastickv.*: " + e.getMessage(), e);
+            throw new IllegalArgumentException("check " + launcher.sourcesOfSettings() + ": " + e.getMessage(), e);
         }
     }
 
@@ -88,7 +88,9 @@ public final class ElastickvAutoConfiguration {
         ObservationRegistry registry = registries.getIfAvailable();
         if (registry == null) {
             throw new IllegalStateException(
-                    "elastickv.observe-calls needs an ObservationRegistry: add spring-boot-starter-actuator");
+                    "elastickv.observe-calls needs an ObservationRegistry bean, but the application has none. Declare"
+                            + " the bean, or let spring-boot-starter-actuator provide it through"
+                            + " ObservationAutoConfiguration.");
         }
         // This call has no effect if the node is already observed.
         return ObservedStores.observe(node.store(), registry);

@@ -48,10 +48,10 @@ final class ElastickvCacheAutoConfiguration {
             name = "cacheResolver",
             type = {
                 "javax.cache.CacheManager",
-                "org.springframework.boot.autoconfigure.cache.JCacheManagerCustomizer",
-                "org.springframework.boot.autoconfigure.cache.JCachePropertiesCustomizer",
-                "org.springframework.boot.cache.autoconfigure.JCacheManagerCustomizer",
-                "org.springframework.boot.cache.autoconfigure.JCachePropertiesCustomizer"
+                BootClasses.JCACHE_MANAGER_CUSTOMIZER_3,
+                BootClasses.JCACHE_PROPERTIES_CUSTOMIZER_3,
+                BootClasses.JCACHE_MANAGER_CUSTOMIZER_4,
+                BootClasses.JCACHE_PROPERTIES_CUSTOMIZER_4
             })
     ElastickvCacheManager cacheManager(ElastickvNode node, ElastickvProperties properties, Environment environment) {
         Single all = properties.cache().defaults();

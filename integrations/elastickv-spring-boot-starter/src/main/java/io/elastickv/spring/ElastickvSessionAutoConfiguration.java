@@ -52,6 +52,7 @@ final class ElastickvSessionAutoConfiguration {
             var repository =
                     new ElastickvSessionRepository(node, properties.session().mapName());
             repository.setPublishEvents(properties.session().publishEvents());
+            repository.setFailOnUnreadableAttributes(properties.session().failOnUnreadableAttributes());
             ids.ifUnique(repository::setSessionIdGenerator);
             indexes.ifUnique(repository::setIndexResolver);
             customizers.orderedStream().forEach(customizer -> customizer.customize(repository));

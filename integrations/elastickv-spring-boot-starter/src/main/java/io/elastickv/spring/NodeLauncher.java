@@ -56,6 +56,9 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
         if (test && TestDetection.inheritsNode(environment)) {
             return startInsteadOfProduction();
         }
+        if (!test) {
+            checkNamesAreResolved();
+        }
         Elastickv builder = customize(properties.toBuilder());
         if (!builder.isUnconfigured()) {
             return share(builder);
@@ -72,6 +75,28 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
                 directory,
                 HOW_TO_FORM_A_CLUSTER);
         return share(builder.dataDirectory(directory));
+    }
+
+    /** Names the places in which the application configures the node, for an error message. */
+    String sourcesOfSettings() {
+        return "the properties elastickv.*" + (customizers.isEmpty() ? "" : " and the ElastickvCustomizer beans");
+    }
+
+    /**
+     * Refuses unresolved placeholders in the names under which features store their data. Spring Boot binds such text
+     * literally, whereas the environment reports it. The builder checks the node's own settings.
+     */
+    private void checkNamesAreResolved() {
+        for (String property : List.of("session.map-name", "shedlock.map-name", "lock-registry.name")) {
+            try {
+                environment.getProperty("elastickv." + property);
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException(
+                        property + " contains an unresolved placeholder; define the variable. To keep data that is"
+                                + " stored under the literal name, escape the placeholder with a backslash",
+                        e);
+            }
+        }
     }
 
     private String name() {
@@ -186,7 +211,9 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
             closer.run();
             closer = null;
         }
-        if (temporaryDirectory != null && !FileSystemUtils.deleteRecursively(temporaryDirectory.toFile())) {
+        if (temporaryDirectory != null
+                && Files.exists(temporaryDirectory)
+                && !FileSystemUtils.deleteRecursively(temporaryDirectory.toFile())) {
             LOG.warn("Cannot delete the temporary directory {}. Delete it by hand.", temporaryDirectory);
         }
         temporaryDirectory = null;

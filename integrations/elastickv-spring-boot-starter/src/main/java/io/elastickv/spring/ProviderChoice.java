@@ -3,6 +3,7 @@ package io.elastickv.spring;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
@@ -10,6 +11,7 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyS
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyState;
 import org.springframework.context.annotation.ConditionContext;
+import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.ClassUtils;
 
@@ -44,9 +46,9 @@ abstract class ProviderChoice extends SpringBootCondition {
                 .orElseGet(() -> ConditionOutcome.match("the application chose no other provider"));
     }
 
-    private static boolean isSet(ConditionContext context, String propertyOrPrefix) {
+    private static boolean isSet(Environment environment, String propertyOrPrefix) {
         ConfigurationPropertyName name = ConfigurationPropertyName.of(propertyOrPrefix);
-        for (ConfigurationPropertySource source : ConfigurationPropertySources.get(context.getEnvironment())) {
+        for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
             if (source.getConfigurationProperty(name) != null
                     || source.containsDescendantOf(name) == ConfigurationPropertyState.PRESENT) {
                 return true;
@@ -55,8 +57,7 @@ abstract class ProviderChoice extends SpringBootCondition {
         return false;
     }
 
-    private static Optional<String> otherJCacheProvider(ConditionContext context) {
-        ClassLoader loader = context.getClassLoader();
+    private static Optional<String> otherJCacheProvider(@Nullable ClassLoader loader) {
         if (!ClassUtils.isPresent(JCACHE_PROVIDER, loader)) {
             return Optional.empty();
         }
@@ -74,11 +75,15 @@ abstract class ProviderChoice extends SpringBootCondition {
 
         @Override
         Optional<String> otherChoice(ConditionContext context) {
+            return otherChoice(context.getEnvironment(), context.getClassLoader());
+        }
+
+        static Optional<String> otherChoice(Environment environment, @Nullable ClassLoader loader) {
             return Stream.of("type", "jcache", "caffeine", "redis", "couchbase", "infinispan")
                     .map(name -> "spring.cache." + name)
-                    .filter(name -> isSet(context, name))
+                    .filter(name -> isSet(environment, name))
                     .findFirst()
-                    .or(() -> otherJCacheProvider(context));
+                    .or(() -> otherJCacheProvider(loader));
         }
     }
 
@@ -92,7 +97,7 @@ abstract class ProviderChoice extends SpringBootCondition {
         Optional<String> otherChoice(ConditionContext context) {
             String provider = context.getEnvironment().getProperty("spring.cache.jcache.provider");
             return provider == null
-                    ? otherJCacheProvider(context)
+                    ? otherJCacheProvider(context.getClassLoader())
                     : Optional.of(provider).filter(name -> !name.startsWith("io.elastickv."));
         }
     }

@@ -10,8 +10,11 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     the class path.
  * @param mapName Name of the map that stores the sessions.
  * @param publishEvents Whether this instance publishes an event when a session is created, deleted or expires.
+ * @param failOnUnreadableAttributes Whether reading an attribute that cannot be decoded throws an exception. By
+ *     default, the attribute is dropped.
  */
 record SessionProperties(
         @Nullable Boolean enabled,
         @DefaultValue("sessions") String mapName,
-        @DefaultValue("true") boolean publishEvents) {}
+        @DefaultValue("true") boolean publishEvents,
+        boolean failOnUnreadableAttributes) {}

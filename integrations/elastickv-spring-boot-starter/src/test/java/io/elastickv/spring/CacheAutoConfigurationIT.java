@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import javax.cache.configuration.MutableConfiguration;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -26,12 +27,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
+import org.springframework.util.ClassUtils;
 
 class CacheAutoConfigurationIT {
     private static ElastickvNode node;
@@ -193,27 +196,59 @@ class CacheAutoConfigurationIT {
         });
     }
 
-    @Test
-    void aPerInstanceCacheIsReportedUnlessItWasChosen() {
+    private static List<String> warnings(ApplicationContextRunner application) {
         var logger = (Logger) LoggerFactory.getLogger(LocalCacheWarning.class);
         var log = new ListAppender<ILoggingEvent>();
         log.start();
         logger.addAppender(log);
         try {
-            var withoutModules =
-                    application().withClassLoader(new FilteredClassLoader("io.elastickv.spring.cache", "javax.cache"));
-            withoutModules
-                    .withPropertyValues("spring.cache.type=simple")
-                    .run(context -> assertThat(context).hasSingleBean(ConcurrentMapCacheManager.class));
-            application()
-                    .withBean(ConcurrentMapCacheManager.class)
-                    .run(context -> assertThat(context).hasNotFailed());
-            assertThat(log.list).isEmpty();
-
-            withoutModules.run(context -> assertThat(context).hasNotFailed());
-            assertThat(log.list).singleElement().asString().contains("WARN", "elastickv-spring-cache");
+            application.run(context -> assertThat(context).hasSingleBean(CacheManager.class));
+            return log.list.stream().map(Object::toString).toList();
         } finally {
             logger.detachAppender(log);
         }
+    }
+
+    @Test
+    void aPerInstanceCacheIsReportedUnlessItWasChosen() {
+        var withoutModules =
+                application().withClassLoader(new FilteredClassLoader("io.elastickv.spring.cache", "javax.cache"));
+        assertThat(warnings(withoutModules.withPropertyValues("spring.cache.type=simple")))
+                .isEmpty();
+        assertThat(warnings(application().withBean(ConcurrentMapCacheManager.class)))
+                .isEmpty();
+        assertThat(warnings(withoutModules)).singleElement().asString().contains("WARN", "elastickv-spring-cache");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "elastickv.cache.enabled=false, elastickv.cache.enabled is false",
+        "spring.cache.redis.time-to-live=1h, because spring.cache.redis indicates"
+    })
+    void theWarningNamesThePropertyThatTurnedTheSharedCachesOff(String property, String reason) {
+        assertThat(warnings(application()
+                        .withClassLoader(new FilteredClassLoader("javax.cache"))
+                        .withPropertyValues(property)))
+                .singleElement()
+                .asString()
+                .contains(reason)
+                .doesNotContain("dependency");
+    }
+
+    @Test
+    void theWarningNamesAJCacheCustomizerThatHasNoProvider() {
+        Class<?> type = ClassUtils.resolveClassName(
+                ClassUtils.isPresent(BootClasses.JCACHE_MANAGER_CUSTOMIZER_3, null)
+                        ? BootClasses.JCACHE_MANAGER_CUSTOMIZER_3
+                        : BootClasses.JCACHE_MANAGER_CUSTOMIZER_4,
+                null);
+        Object customizer = ProxyFactory.getProxy(type, (MethodInterceptor) call -> null);
+        assertThat(warnings(application()
+                        .withClassLoader(new FilteredClassLoader("javax.cache.Caching"))
+                        .withInitializer(context -> context.getBeanFactory().registerSingleton("vets", customizer))))
+                .singleElement()
+                .asString()
+                .contains("'vets' is a JCacheManagerCustomizer", "remove the bean")
+                .doesNotContain("dependency");
     }
 }

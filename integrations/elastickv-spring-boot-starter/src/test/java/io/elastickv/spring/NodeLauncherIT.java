@@ -13,6 +13,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +56,23 @@ class NodeLauncherIT {
             first.close();
             assertThatThrownBy(() -> store.get(KEY)).hasMessageContaining("closed");
         });
+    }
+
+    @Test
+    void anUnresolvedPlaceholderFailsTheStart() {
+        for (String property :
+                List.of("data-directory=" + directory + "/", "session.map-name=", "lock-registry.name=")) {
+            configured("a")
+                    .withPropertyValues("elastickv." + property + "${UNSET}")
+                    .run(context -> assertThat(context).getFailure().hasMessageContaining("unresolved placeholder"));
+        }
+        assertThat(directory).isEmptyDirectory();
+        configured("a")
+                .withPropertyValues("elastickv.lock-registry.name=\\${UNSET}")
+                .run(context -> assertThat(context.getBean(ElastickvProperties.class)
+                                .lockRegistry()
+                                .name())
+                        .isEqualTo("${UNSET}"));
     }
 
     @Test
