@@ -7,6 +7,7 @@ import io.elastickv.api.ClusterView;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NodeInfo;
 import io.elastickv.api.ShardInfo;
+import io.elastickv.api.internal.ConfiguredPaths;
 import io.elastickv.cli.internal.ClientArguments;
 import io.elastickv.cli.internal.CommandLines;
 import io.elastickv.cli.internal.ExitCode;
@@ -140,6 +141,7 @@ public final class HotSpotDemo implements Callable<Integer> {
 
     static CommandLine prepare(CommandLine line) {
         return CommandLines.prepare(line)
+                .registerConverter(String.class, ClientArguments::text)
                 .registerConverter(Duration.class, ClientArguments::duration)
                 .setExecutionExceptionHandler((e, failed, parsed) -> {
                     failed.getErr().println(failed.getCommandName() + ": " + CommandLines.firstLine(e));
@@ -160,6 +162,8 @@ public final class HotSpotDemo implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         logOnlyWarnings();
+        file = ConfiguredPaths.resolve("--report", file);
+        heatMapFile = heatMapFile == null ? null : ConfiguredPaths.resolve("--heat-map", heatMapFile);
         if (!seeds.isEmpty()) {
             try (ElastickvNode client = Elastickv.builder()
                     .name("hotspot-" + Long.toHexString(System.nanoTime()))

@@ -6,6 +6,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NodeProvisioner;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.ScalingPolicy;
+import io.elastickv.api.internal.ConfiguredPaths;
 import io.elastickv.cli.internal.ExitCode;
 import io.elastickv.cli.internal.Figures;
 import io.elastickv.cli.internal.TextTable;
@@ -96,6 +97,7 @@ public final class ScalingDemo implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         HotSpotDemo.logOnlyWarnings();
+        file = ConfiguredPaths.resolve("--report", file);
         Recorder[] recorder = new Recorder[1];
         Consumer<String> news = text -> {
             out.println(text);

@@ -1,9 +1,14 @@
 package io.elastickv.cli.internal;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -40,8 +45,8 @@ public final class Client implements Callable<Integer> {
             paramLabel = "HOST:PORT",
             split = ",",
             scope = ScopeType.INHERIT,
-            defaultValue = "127.0.0.1:7801,127.0.0.1:7802,127.0.0.1:7803",
-            description = "The addresses of cluster members to connect to. Default: ${DEFAULT-VALUE}")
+            description = "The addresses of cluster members to connect to. Default: the addresses in --stack, or "
+                    + ClientSession.DEFAULT_SEEDS)
     private List<String> seeds = List.of();
 
     @Option(
@@ -56,28 +61,25 @@ public final class Client implements Callable<Integer> {
             names = "--host",
             paramLabel = "HOST",
             scope = ScopeType.INHERIT,
-            defaultValue = "127.0.0.1",
-            description = "The address of this machine at which members reach the client. Default: ${DEFAULT-VALUE}")
-    private String host = "127.0.0.1";
+            description = "The address of this machine at which members reach the client. Default: the address in"
+                    + " --stack, or " + ClientSession.DEFAULT_HOST)
+    private @Nullable String host;
 
-    @Option(
-            names = "--engine",
-            paramLabel = "built-in|jgroups-raft",
-            scope = ScopeType.INHERIT,
-            defaultValue = "built-in",
-            description = "The replication engine of the cluster. Default: ${DEFAULT-VALUE}")
-    private Engine engine = Engine.BUILT_IN;
+    @Mixin
+    private EngineOptions engine = new EngineOptions();
 
     @Mixin
     private SecurityOptions security = new SecurityOptions();
 
+    private final InputStream in;
     private final ClientSession session;
 
     Client() {
-        this(System.out, System.err);
+        this(System.in, System.out, System.err);
     }
 
-    private Client(PrintStream out, PrintStream err) {
+    private Client(InputStream in, PrintStream out, PrintStream err) {
+        this.in = in;
         session = new ClientSession(this::settings, out, err);
     }
 
@@ -91,24 +93,39 @@ public final class Client implements Callable<Integer> {
             // The file is not named logback.xml, so that it cannot affect other programs on the same class path.
             System.setProperty("logback.configurationFile", "io/elastickv/cli/internal/logging.xml");
         }
-        return run(name, args, System.out, System.err);
+        return run(name, args, encoded(System.out), encoded(System.err));
+    }
+
+    /** Returns a stream that prints non-ASCII text even if the locale has only ASCII. */
+    private static PrintStream encoded(PrintStream standard) {
+        return TerminalText.charset().equals(UTF_8) ? new PrintStream(standard, true, UTF_8) : standard;
     }
 
     static int run(String name, String[] args, PrintStream out, PrintStream err) {
-        Client client = new Client(out, err);
+        return run(name, args, System.in, out, err);
+    }
+
+    static int run(String name, String[] args, InputStream in, PrintStream out, PrintStream err) {
+        Client client = new Client(in, out, err);
         try (ClientSession session = client.session) {
-            return ClientCommands.commandLine(client, session)
-                    .setCommandName(name)
-                    .execute(args);
+            CommandLine line = ClientCommands.commandLine(client, session).setCommandName(name);
+            String[] expanded;
+            try {
+                expanded = ProgramArguments.expand(line, args);
+            } catch (IllegalArgumentException e) {
+                session.output().startCommand(JsonOption.isAmong(args));
+                return session.output().error(ExitCode.USAGE, CommandLines.firstLine(e));
+            }
+            return line.execute(expanded);
         }
     }
 
     private ClientSession.Settings settings() {
-        return new ClientSession.Settings(seeds, timeout, host, security, engine);
+        return new ClientSession.Settings(seeds, timeout, host, security, engine.choice());
     }
 
     @Override
     public Integer call() {
-        return new ClientConsole(session).run();
+        return new ClientConsole(session).run(in);
     }
 }

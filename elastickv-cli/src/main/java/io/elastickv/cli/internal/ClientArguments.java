@@ -12,13 +12,22 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine.TypeConversionException;
 
-/** Parses the client's duration and consistency arguments, and formats keys for output. */
+/** Parses the arguments of the client and the demo, and formats keys for output. */
 public final class ClientArguments {
 
     private static final Pattern DURATION = Pattern.compile("(\\d{1,9})(ms|s|m|h|d)");
     private static final String STALE = "stale=";
 
     private ClientArguments() {}
+
+    /** Returns an argument unchanged, unless the JVM has damaged the argument because of the locale. */
+    public static String text(String argument) {
+        try {
+            return TerminalText.requireIntact(argument);
+        } catch (IllegalArgumentException e) {
+            throw new TypeConversionException(CommandLines.firstLine(e));
+        }
+    }
 
     /** Parses a duration such as {@code 500ms}, {@code 10s}, {@code 2m}, {@code 1h} or {@code 7d}. */
     public static Duration duration(String text) {

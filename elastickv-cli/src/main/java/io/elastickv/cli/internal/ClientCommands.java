@@ -4,14 +4,21 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeyLocation;
+import io.elastickv.api.Limits;
 import io.elastickv.api.NotAppliedException;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
+import io.elastickv.api.UnavailableException;
 import io.elastickv.api.VersionedValue;
+import io.elastickv.api.internal.ConfiguredPaths;
+import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,6 +75,10 @@ final class ClientCommands {
         JsonOption json = new JsonOption();
         Output output = session.output();
         return CommandLines.prepare(line.addMixin("json", json))
+                .setExpandAtFiles(false)
+                .setTrimQuotes(false)
+                // Otherwise a value such as -hello would count as -h, and the tool would print its help and succeed.
+                .setPosixClusteredShortOptionsAllowed(false)
                 .registerConverter(Duration.class, ClientArguments::duration)
                 .registerConverter(ReadConsistency.class, ClientArguments::consistency)
                 .setExecutionStrategy(parsed -> {
@@ -80,10 +91,11 @@ final class ClientCommands {
                     String command = e.getCommandLine().getCommandSpec().qualifiedName();
                     return output.error(ExitCode.USAGE, message, List.of(command + ": " + message + " (try --help)"));
                 })
-                .setExecutionExceptionHandler((e, failed, parsed) -> report(e, failed, output));
+                .setExecutionExceptionHandler((e, failed, parsed) -> report(e, failed, session));
     }
 
-    private static int report(Exception e, CommandLine failed, Output output) {
+    private static int report(Exception e, CommandLine failed, ClientSession session) {
+        Output output = session.output();
         String timeoutFlag = Stream.of("--within", "--wait")
                 .filter(failed.getCommandSpec().optionsMap()::containsKey)
                 .findFirst()
@@ -91,6 +103,9 @@ final class ClientCommands {
         String message = FlagNames.inError(CommandLines.firstLine(e), timeoutFlag);
         if (e instanceof InvalidRequestException || e instanceof IllegalArgumentException) {
             return output.error(ExitCode.USAGE, message);
+        }
+        if (e instanceof UnavailableException) {
+            return output.error(ExitCode.NOT_APPLIED, session.withAdvice(message));
         }
         if (e instanceof NotAppliedException
                 || e instanceof IllegalStateException
@@ -115,8 +130,15 @@ final class ClientCommands {
         @Parameters(index = "0", paramLabel = "KEY")
         private String key = "";
 
-        @Parameters(index = "1", paramLabel = "VALUE")
-        private String value = "";
+        @Parameters(
+                index = "1",
+                arity = "0..1",
+                paramLabel = "VALUE",
+                description = "The value, which is stored as UTF-8. Put -- before a key or value that starts with -.")
+        private @Nullable String value;
+
+        @Option(names = "--value-file", paramLabel = "FILE", description = "A file whose exact bytes are the value.")
+        private @Nullable Path file;
 
         @Option(names = "--ttl", paramLabel = "DURATION", description = "The key's time to live, such as 10s.")
         private @Nullable Duration ttl;
@@ -129,11 +151,31 @@ final class ClientCommands {
         public Integer call() {
             Duration expiry = ttl;
             PutOptions options = PutOptions.defaults();
+            Bytes bytes = bytes();
             long version = session.store()
-                    .put(Bytes.utf8(key), Bytes.utf8(value), expiry == null ? options : options.expireAfter(expiry))
+                    .put(Bytes.utf8(key), bytes, expiry == null ? options : options.expireAfter(expiry))
                     .version();
             session.output().result(Json.of("version", version), "version " + version);
             return ExitCode.OK;
+        }
+
+        private Bytes bytes() {
+            if (value != null && file == null) {
+                return Bytes.utf8(value);
+            }
+            if (value != null || file == null) {
+                throw new IllegalArgumentException("put needs either VALUE or --value-file");
+            }
+            try (InputStream in = Files.newInputStream(ConfiguredPaths.resolve("--value-file", file))) {
+                byte[] content = in.readNBytes(Limits.MAX_VALUE_BYTES);
+                if (in.read() >= 0) {
+                    throw new IllegalArgumentException(
+                            "--value-file " + file + ": a value has at most " + Limits.MAX_VALUE_BYTES + " bytes");
+                }
+                return Bytes.copyOf(content);
+            } catch (IOException e) {
+                throw new UncheckedIOException("--value-file " + file + ": cannot be read: " + e, e);
+            }
         }
     }
 
@@ -154,6 +196,9 @@ final class ClientCommands {
                         + " date. Default: ${DEFAULT-VALUE}")
         private ReadConsistency consistency = ReadConsistency.linearizable();
 
+        @Option(names = "--no-newline", description = "Prints only the bytes of the value, without a line break.")
+        private boolean noNewline;
+
         Get(ClientSession session) {
             this.session = session;
         }
@@ -169,7 +214,8 @@ final class ClientCommands {
                 output.json(found.get());
             } else {
                 output.raw().writeBytes(found.get().value().toByteArray());
-                output.raw().println();
+                output.raw().print(noNewline ? "" : System.lineSeparator());
+                output.raw().flush();
             }
             return ExitCode.OK;
         }

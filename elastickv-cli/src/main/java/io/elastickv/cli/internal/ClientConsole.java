@@ -1,19 +1,14 @@
 package io.elastickv.cli.internal;
 
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.List;
 import org.jline.reader.EndOfFileException;
 import org.jline.reader.LineReader;
 import org.jline.reader.LineReaderBuilder;
-import org.jline.reader.Parser;
-import org.jline.reader.SyntaxError;
 import org.jline.reader.UserInterruptException;
-import org.jline.reader.impl.DefaultParser;
 import org.jline.reader.impl.completer.StringsCompleter;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.TerminalBuilder;
@@ -31,7 +26,6 @@ final class ClientConsole {
 
     private final ClientSession session;
     private final CommandLine commands;
-    private final DefaultParser parser = new DefaultParser();
     private int lastCode = ExitCode.OK;
 
     ClientConsole(ClientSession session) {
@@ -55,11 +49,11 @@ final class ClientConsole {
     /**
      * Runs commands until the input ends or the user enters {@code exit}. Returns the exit code of the last command.
      */
-    int run() {
+    int run(InputStream in) {
         session.output().keepFormat();
-        try (Terminal terminal = terminal()) {
+        try (Terminal terminal = in == System.in ? terminal() : null) {
             if (terminal == null) {
-                readPlainly();
+                readPlainly(in);
             } else {
                 readFrom(terminal);
             }
@@ -72,7 +66,11 @@ final class ClientConsole {
     /** Returns the terminal that is connected to standard input, or null if standard input is not a terminal. */
     private static @Nullable Terminal terminal() throws IOException {
         try {
-            return TerminalBuilder.builder().system(true).dumb(false).build();
+            return TerminalBuilder.builder()
+                    .system(true)
+                    .encoding(TerminalText.charset())
+                    .dumb(false)
+                    .build();
         } catch (IllegalStateException e) {
             return null; // Standard input is a pipe or a file.
         }
@@ -81,14 +79,15 @@ final class ClientConsole {
     private void readFrom(Terminal terminal) {
         LineReader reader = LineReaderBuilder.builder()
                 .terminal(terminal)
-                .parser(parser)
                 .completer(new StringsCompleter(words()))
                 .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true)
                 .build();
         boolean reading = true;
         while (reading) {
             try {
-                reading = run(reader.readLine(PROMPT));
+                reading = run(TerminalText.requireIntact(reader.readLine(PROMPT)));
+            } catch (IllegalArgumentException e) {
+                refuse(CommandLines.firstLine(e));
             } catch (UserInterruptException e) {
                 // Ctrl-C discards the current line, as in a shell.
             } catch (EndOfFileException e) {
@@ -103,29 +102,36 @@ final class ClientConsole {
         return words;
     }
 
-    private void readPlainly() throws IOException {
-        BufferedReader reader = new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset()));
-        String line = reader.readLine();
-        while (line != null && run(line)) {
-            line = reader.readLine();
+    private void readPlainly(InputStream in) throws IOException {
+        InputLines lines = new InputLines(in, TerminalText.charset());
+        boolean reading = true;
+        while (reading) {
+            try {
+                String line = lines.next();
+                reading = line != null && run(line);
+            } catch (IllegalArgumentException e) {
+                refuse("line " + lines.number() + ": " + CommandLines.firstLine(e));
+            }
         }
     }
 
-    /** Runs one line and returns whether the console should continue. */
+    private void refuse(String message) {
+        session.output().startCommand(false);
+        lastCode = session.output().error(ExitCode.USAGE, message);
+    }
+
+    /**
+     * Runs one line and returns whether the console should continue.
+     *
+     * @throws IllegalArgumentException if the line cannot be split into words
+     */
     private boolean run(String line) {
         if (line.isBlank() || line.stripLeading().startsWith("#")) {
             return true;
         }
         Output output = session.output();
         output.startCommand(false);
-        List<String> words;
-        try {
-            words = parser.parse(line, line.length(), Parser.ParseContext.ACCEPT_LINE)
-                    .words();
-        } catch (SyntaxError e) {
-            lastCode = output.error(ExitCode.USAGE, CommandLines.firstLine(e));
-            return true;
-        }
+        List<String> words = Words.of(line);
         switch (words.get(0)) {
             case "exit", "quit" -> {
                 return false;

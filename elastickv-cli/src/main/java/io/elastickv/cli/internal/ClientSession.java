@@ -13,6 +13,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -22,18 +23,32 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientSession implements AutoCloseable {
 
-    /** The settings for connecting to the cluster. */
-    record Settings(List<String> seeds, Duration timeout, String host, SecurityOptions security, Engine engine) {
+    static final String DEFAULT_HOST = "127.0.0.1";
+    static final String DEFAULT_SEEDS = "127.0.0.1:7801,127.0.0.1:7802,127.0.0.1:7803";
+
+    /**
+     * The settings for connecting to the cluster.
+     *
+     * @param seeds the members' addresses, or an empty list for the default
+     * @param host the tool's address, or null for the default
+     */
+    record Settings(
+            List<String> seeds,
+            Duration timeout,
+            @Nullable String host,
+            SecurityOptions security,
+            EngineOptions.Choice engine) {
 
         /** Creates the settings for a cluster that uses the built-in engine. */
         Settings(List<String> seeds, Duration timeout, String host, SecurityOptions security) {
-            this(seeds, timeout, host, security, Engine.BUILT_IN);
+            this(seeds, timeout, host, security, EngineOptions.Choice.of(Engine.BUILT_IN));
         }
     }
 
     private final Supplier<Settings> settings;
     private final Output output;
     private @Nullable ElastickvNode node;
+    private @Nullable MemberStack stack;
 
     /**
      * Creates a session. {@code settings} is called only when the settings are needed, which is after the command line
@@ -96,32 +111,66 @@ final class ClientSession implements AutoCloseable {
     ElastickvNode node() {
         ElastickvNode joined = node;
         if (joined == null) {
-            Settings chosen = settings.get();
-            byte[] random = new byte[4];
-            new SecureRandom().nextBytes(random);
-            Elastickv builder = Elastickv.builder();
-            if (chosen.engine() == Engine.JGROUPS_RAFT) {
-                // A storageless node learns the real members from the cluster.
-                builder.replication(JGroupsRaft.members("unknown"));
-            }
-            joined = chosen.security()
-                    .applyTo(builder)
-                    .name("client-" + HexFormat.of().formatHex(random))
-                    .address(chosen.host(), 0)
-                    .seeds(chosen.seeds())
-                    .storageless()
-                    .requestTimeout(chosen.timeout())
-                    .start();
+            joined = join(settings.get());
             node = joined;
         }
         return joined;
     }
 
+    private ElastickvNode join(Settings chosen) {
+        byte[] random = new byte[4];
+        new SecureRandom().nextBytes(random);
+        String name = "client-" + HexFormat.of().formatHex(random);
+        Elastickv builder = chosen.security()
+                .applyTo(Elastickv.builder())
+                .name(name)
+                .address(Objects.requireNonNullElse(chosen.host(), DEFAULT_HOST), 0)
+                .seeds(chosen.seeds().isEmpty() ? List.of(DEFAULT_SEEDS) : chosen.seeds())
+                .storageless()
+                .requestTimeout(chosen.timeout());
+        EngineOptions.Choice choice = chosen.engine();
+        if (choice.engine() == Engine.BUILT_IN) {
+            return builder.start();
+        }
+        // A storageless node learns the real members from the cluster.
+        JGroupsRaft engine = JGroupsRaft.members("unknown").clusterName(choice.clusterName());
+        if (choice.stack() == null) {
+            return builder.replication(engine).start();
+        }
+        if (chosen.security().isSet()) {
+            throw new IllegalArgumentException("--stack determines the encryption: remove --secret and --tls, and"
+                    + " unset ELASTICKV_SHARED_SECRET");
+        }
+        MemberStack own = new MemberStack(choice.stack(), chosen.host(), chosen.seeds());
+        try {
+            ElastickvNode started = builder.replication(own.applyTo(engine, choice.channel(), name))
+                    .start();
+            stack = own;
+            return started;
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(own.inMessage(CommandLines.firstLine(e)), e);
+        } finally {
+            if (stack == null) {
+                own.close();
+            }
+        }
+    }
+
+    /** Adds the options that the user should check to a message, if the tool has never reached the cluster. */
+    String withAdvice(String message) {
+        ElastickvNode joined = node;
+        return joined != null && joined.cluster().shards().isEmpty()
+                ? message + ". " + settings.get().engine().advice()
+                : message;
+    }
+
     @Override
     public void close() {
-        ElastickvNode joined = node;
-        if (joined != null) {
-            joined.close();
+        if (node != null) {
+            node.close();
+        }
+        if (stack != null) {
+            stack.close();
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.elastickv.cli.internal;
 
+import io.elastickv.api.internal.ConfiguredPaths;
 import io.elastickv.cli.internal.redis.CopyReport;
 import io.elastickv.cli.internal.redis.Endpoint;
 import io.elastickv.cli.internal.redis.RedisCopy;
@@ -108,7 +109,12 @@ final class CopyRedisCommand implements Callable<Integer> {
     }
 
     private Endpoint endpoint(String option, String url, String passwordVariable, @Nullable Path certificates) {
-        return Endpoint.parse(option, url, System.getenv(passwordVariable), certificates, session.timeout());
+        return Endpoint.parse(
+                option,
+                url,
+                System.getenv(passwordVariable),
+                certificates == null ? null : ConfiguredPaths.resolve(option + "-tls", certificates),
+                session.timeout());
     }
 
     private static String describe(CopyReport.Key key) {

@@ -49,6 +49,11 @@ public final class SecurityOptions {
         return chosen == null ? builder : builder.sharedSecret(chosen);
     }
 
+    /** Returns whether the command line or the environment asks for encryption. */
+    boolean isSet() {
+        return certificates != null || secret(System.getenv()) != null;
+    }
+
     /**
      * Returns the shared secret from the command line or the environment. The variable ELASTICKV_SHAREDSECRET is
      * accepted because Spring Boot prefers that spelling. The variable is read here instead of through a picocli

@@ -9,6 +9,9 @@
     </appender>
     <!-- For more detail, run the tool with -Delastickv.log=DEBUG. -->
     <logger name="io.elastickv" level="${elastickv.log:-WARN}"/>
+    <!-- These warnings about a JGroups stack concern members, and not a tool that joins briefly. -->
+    <logger name="org.jgroups.protocols.FORK" level="${elastickv.log:-ERROR}"/>
+    <logger name="io.elastickv.jgroupsraft.internal.channel.RaftChannel" level="${elastickv.log:-ERROR}"/>
     <root level="WARN">
         <appender-ref ref="STDERR"/>
     </root>

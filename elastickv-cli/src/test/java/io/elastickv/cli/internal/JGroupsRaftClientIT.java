@@ -55,8 +55,8 @@ class JGroupsRaftClientIT {
         ports = FreePorts.choose(2);
         seeds = ports.stream().map(port -> "127.0.0.1:" + port).toList();
         PrintStream out = new PrintStream(output, true, UTF_8);
-        ClientSession.Settings settings =
-                new ClientSession.Settings(seeds, PATIENCE, "127.0.0.1", new SecurityOptions(), Engine.JGROUPS_RAFT);
+        ClientSession.Settings settings = new ClientSession.Settings(
+                seeds, PATIENCE, "127.0.0.1", new SecurityOptions(), EngineOptions.Choice.of(Engine.JGROUPS_RAFT));
         try (ElastickvNode founder = start(0);
                 ElastickvNode learner = start(1);
                 ClientSession session = new ClientSession(() -> settings, out, out)) {

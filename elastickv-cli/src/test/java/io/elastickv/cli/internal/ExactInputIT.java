@@ -1,0 +1,135 @@
+package io.elastickv.cli.internal;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.embedded.LocalCluster;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Checks that the tool stores and prints keys and values exactly, or refuses them. */
+@Timeout(120)
+class ExactInputIT {
+
+    @TempDir
+    private static Path directory;
+
+    private static LocalCluster cluster;
+    private static Path options;
+
+    private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream err = new ByteArrayOutputStream();
+
+    @BeforeAll
+    static void start() throws IOException {
+        cluster = LocalCluster.builder().nodes(1).shards(1).startAndAwaitReady();
+        options = Files.writeString(
+                directory.resolve("options"),
+                "# The test's cluster\n--seeds " + cluster.seeds().get(0) + " # one node\n--timeout '60s'\n");
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    private void run(int expectedCode, byte[] input, String... command) {
+        out.reset();
+        String[] arguments =
+                Stream.concat(Stream.of("@" + options), Stream.of(command)).toArray(String[]::new);
+        int code = Client.run(
+                "tool",
+                arguments,
+                new ByteArrayInputStream(input),
+                new PrintStream(out, true, UTF_8),
+                new PrintStream(err, true, UTF_8));
+        assertThat(code).as(err.toString(UTF_8)).isEqualTo(expectedCode);
+    }
+
+    private static Optional<String> stored(String key) {
+        return cluster.node(0)
+                .store()
+                .get(Bytes.utf8(key))
+                .map(found -> found.value().toUtf8());
+    }
+
+    @Test
+    void keysAndValuesThatLookLikeArgumentFilesAreStoredAsWritten() throws IOException {
+        String word = "@" + Files.writeString(directory.resolve("bob"), "content");
+        run(ExitCode.OK, new byte[0], "put", word, "@" + word);
+        assertThat(stored(word)).contains("@" + word);
+
+        String script = "put piped " + word + "\nput dash -- -h\nput null _NULL_\nput variable ${user.home}\n";
+        run(ExitCode.OK, script.getBytes(UTF_8));
+        assertThat(Stream.of("piped", "dash", "null", "variable").flatMap(key -> stored(key).stream()))
+                .containsExactly(word, "-h", "_NULL_", "${user.home}");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-8", "UTF-16LE"})
+    void aScriptFromWindowsIsStoredExactly(String encoding) {
+        String script = "\ufeffput " + encoding + " C:\\Größe\\new\r\nput 日本" + encoding + " \"a b\"\r\n";
+        run(ExitCode.OK, script.getBytes(Charset.forName(encoding)));
+        assertThat(stored(encoding)).contains("C:\\Größe\\new");
+        assertThat(stored("日本" + encoding)).contains("a b");
+    }
+
+    @Test
+    void inputThatCannotBeStoredExactlyIsRefused() {
+        run(ExitCode.USAGE, new byte[0], "put", "refused", "Gr\ufffd\ufffde");
+        run(ExitCode.USAGE, new byte[0], "put", "refused", "-hello");
+        run(ExitCode.USAGE, "put refused Größe\nput refused \"two\n".getBytes(ISO_8859_1));
+        assertThat(err.toString(UTF_8)).contains("LC_ALL", "line 1: the text is not valid UTF-8", "line 2: word 3");
+        assertThat(stored("refused")).isEmpty();
+    }
+
+    @Test
+    void aFileIsStoredAndPrintedByteForByte() throws IOException {
+        byte[] content = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf, 0, (byte) 0xff, '\r', '\n'};
+        Path file = Files.write(directory.resolve("binary"), content);
+        run(ExitCode.OK, ("put binary --value-file " + file + "\nget binary --no-newline\n").getBytes(UTF_8));
+        assertThat(out.toString(ISO_8859_1).replaceFirst("version \\d+\\R", ""))
+                .isEqualTo(new String(content, ISO_8859_1));
+    }
+
+    @Test
+    void withoutALocaleTextIsReadAndPrintedAsUtf8() throws Exception {
+        ProcessBuilder builder = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        "io.elastickv.cli.Main",
+                        "@" + options)
+                .redirectErrorStream(true);
+        builder.environment().put("LC_ALL", "C");
+        Process tool = builder.start();
+        try {
+            try (OutputStream in = tool.getOutputStream()) {
+                in.write("put größe Maß\nscan --prefix grö\n".getBytes(UTF_8));
+            }
+            assertThat(new String(tool.getInputStream().readAllBytes(), UTF_8).lines())
+                    .contains("größe");
+            assertThat(stored("größe")).contains("Maß");
+        } finally {
+            tool.destroyForcibly();
+        }
+    }
+}
