@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.servicestate;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.ChangePosition;
 import io.elastickv.embedded.internal.command.CursorRange;
+import io.elastickv.embedded.internal.command.KeySelector;
 import io.elastickv.embedded.internal.command.SlotAnswer.Changes;
 import io.elastickv.embedded.internal.command.SlotQuery;
 import java.util.ArrayList;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +45,17 @@ final class Feed {
 
     /** The histories by their first slots. */
     final TreeMap<Integer, History> histories = new TreeMap<>();
+
+    final UUID id;
+    final KeySelector keys;
+
+    /** No history of this feed expires before this time. */
+    long nextExpiryMillis;
+
+    Feed(UUID id, KeySelector keys) {
+        this.id = id;
+        this.keys = keys;
+    }
 
     /** Returns the history that covers a slot, or null if there is none. */
     @Nullable

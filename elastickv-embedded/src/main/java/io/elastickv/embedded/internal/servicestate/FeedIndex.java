@@ -1,31 +1,66 @@
 package io.elastickv.embedded.internal.servicestate;
 
+import io.elastickv.api.KeySlot;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.command.KeySelector;
+import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the feeds that watch a key, either by the key itself or by one of its prefixes. */
+/** Finds the feeds that watch a key, a range or a space, without examining the other feeds. */
 final class FeedIndex {
     private final Map<ByteKey, Feed> byKey = new ConcurrentHashMap<>();
     private final PrefixIndex<Feed> byPrefix = new PrefixIndex<>();
+
+    /** Has the same contents as {@link #byKey}, which other threads can read as well. */
+    private final SlotKeyIndex<Feed> bySortedKey = new SlotKeyIndex<>(KeyInterval.order(false));
+
+    private final Map<Byte, Set<Feed>> bySpace = new HashMap<>();
 
     boolean isEmpty() {
         return byKey.isEmpty() && byPrefix.values().isEmpty();
     }
 
-    void put(KeySelector keys, Feed feed) {
-        if (keys.exact()) {
-            byKey.put(new ByteKey(keys.bytes()), feed);
+    void put(Feed feed) {
+        byte[] bytes = feed.keys.bytes();
+        if (feed.keys.exact()) {
+            byKey.put(new ByteKey(bytes), feed);
+            bySortedKey.put(KeySlot.of(bytes), bytes, feed);
         } else {
-            byPrefix.put(keys.bytes(), feed);
+            byPrefix.put(bytes, feed);
         }
+        inSpace(ReservedKeys.spaceOfPrefix(bytes)).add(feed);
+    }
+
+    void remove(Feed feed) {
+        byte[] bytes = feed.keys.bytes();
+        if (feed.keys.exact()) {
+            byKey.remove(new ByteKey(bytes));
+            bySortedKey.remove(KeySlot.of(bytes), bytes);
+        } else {
+            byPrefix.remove(bytes);
+        }
+        inSpace(ReservedKeys.spaceOfPrefix(bytes)).remove(feed);
+    }
+
+    /** Returns the feeds that watch keys of a space. */
+    Set<Feed> inSpace(byte space) {
+        return bySpace.computeIfAbsent(space, any -> new LinkedHashSet<>());
+    }
+
+    /** Passes each feed that selects a key in a range of one slot to {@code action}. */
+    void forEachOverlapping(int slot, KeyInterval keys, Consumer<Feed> action) {
+        bySortedKey.within(slot, keys).forEach(action);
+        byPrefix.forEachOverlapping(keys, action);
     }
 
     @Nullable
@@ -57,11 +92,5 @@ final class FeedIndex {
         }
         // A hidden key is reported only to the watches whose prefix includes the key's space.
         byPrefix.forEachOf(key, HiddenKeys.isHidden(key) ? ReservedKeys.SYSTEM_PREFIX_BYTES : 0, action);
-    }
-
-    /** Removes the feeds that have no history. */
-    void removeEmptyFeeds() {
-        byKey.values().removeIf(feed -> feed.histories.isEmpty());
-        byPrefix.values().removeIf(feed -> feed.histories.isEmpty());
     }
 }

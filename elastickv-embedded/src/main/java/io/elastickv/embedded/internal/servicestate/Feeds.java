@@ -25,9 +25,11 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.ObjLongConsumer;
 import java.util.stream.Stream;
@@ -78,6 +80,8 @@ public final class Feeds {
     private final Map<UUID, Feed> feeds = new TreeMap<>();
     private final FeedIndex withoutPrevious = new FeedIndex();
     private final FeedIndex withPrevious = new FeedIndex();
+    private final NavigableSet<Feed> byExpiry = new TreeSet<>(
+            Comparator.comparingLong((Feed feed) -> feed.nextExpiryMillis).thenComparing(feed -> feed.id));
 
     /**
      * Contains every history that has buffered changes, which are not yet in the store. The histories are in the order
@@ -136,8 +140,8 @@ public final class Feeds {
 
     private Feed feedOf(KeySelector keys) {
         return feeds.computeIfAbsent(idOf(keys), id -> {
-            Feed feed = new Feed();
-            indexOf(keys).put(keys, feed);
+            Feed feed = new Feed(id, keys);
+            indexOf(keys).put(feed);
             return feed;
         });
     }
@@ -150,8 +154,25 @@ public final class Feeds {
         if (history.hasBufferedChanges()) {
             buffering.add(history);
         }
-        feedOf(history.keys).histories.put(history.firstSlot, history);
-        nextExpiryMillis = Math.min(nextExpiryMillis, history.expiresAtMillis);
+        Feed feed = feedOf(history.keys);
+        feed.histories.put(history.firstSlot, history);
+        updateExpiry(feed);
+    }
+
+    /** Moves a feed to its place in {@link #byExpiry}, or forgets the feed if it has no history left. */
+    private void updateExpiry(Feed feed) {
+        byExpiry.remove(feed);
+        feed.nextExpiryMillis = Long.MAX_VALUE;
+        for (History history : feed.histories.values()) {
+            feed.nextExpiryMillis = Math.min(feed.nextExpiryMillis, history.expiresAtMillis);
+        }
+        if (feed.histories.isEmpty()) {
+            feeds.remove(feed.id);
+            indexOf(feed.keys).remove(feed);
+        } else {
+            byExpiry.add(feed);
+        }
+        nextExpiryMillis = byExpiry.isEmpty() ? Long.MAX_VALUE : byExpiry.first().nextExpiryMillis;
     }
 
     private List<History> histories() {
@@ -223,6 +244,7 @@ public final class Feeds {
             slot = history.lastSlot + 1;
         }
         feed.joinHistories();
+        updateExpiry(feed);
     }
 
     /** Joins the histories that arrived with merged slots to the existing histories, where that is possible. */
@@ -317,9 +339,13 @@ public final class Feeds {
 
     /** Returns the histories of the watches that select a key in a range of one slot, in a deterministic order. */
     List<History> historiesOf(int slot, KeyInterval keys) {
-        return feeds.values().stream()
+        List<Feed> found = new ArrayList<>();
+        withoutPrevious.forEachOverlapping(slot, keys, found::add);
+        withPrevious.forEachOverlapping(slot, keys, found::add);
+        // The order affects the replicated state, so all releases must use the order of the IDs.
+        return found.stream()
+                .sorted(Comparator.comparing(feed -> feed.id))
                 .flatMap(feed -> Stream.ofNullable(feed.at(slot)))
-                .filter(history -> KeyRanges.selected(history.keys).overlaps(keys))
                 .toList();
     }
 
@@ -400,22 +426,20 @@ public final class Feeds {
     }
 
     private void expire() {
-        nextExpiryMillis = Long.MAX_VALUE;
-        for (History history : histories()) {
-            if (history.expiresAtMillis > entries.now()) {
-                nextExpiryMillis = Math.min(nextExpiryMillis, history.expiresAtMillis);
-            } else {
-                history.delete();
-                feedOf(history.keys).histories.remove(history.firstSlot);
+        while (entries.now() >= nextExpiryMillis) {
+            Feed feed = byExpiry.first();
+            for (History history : List.copyOf(feed.histories.values())) {
+                if (history.expiresAtMillis <= entries.now()) {
+                    update(history, history::delete);
+                    feed.histories.remove(history.firstSlot);
+                }
             }
+            updateExpiry(feed);
         }
-        feeds.values().removeIf(feed -> feed.histories.isEmpty());
-        withoutPrevious.removeEmptyFeeds();
-        withPrevious.removeEmptyFeeds();
         if (feeds.isEmpty()) {
             limits.clear();
+            recount();
         }
-        recount();
     }
 
     /** Resets all watches, because their keys have changed in a way that cannot be recorded as individual changes. */
@@ -427,10 +451,9 @@ public final class Feeds {
 
     /** Resets the watches on the keys of one space, because the current command removes many of those keys. */
     void restart(byte space) {
-        histories().stream()
-                .filter(history -> ReservedKeys.spaceOfPrefix(history.keys.bytes()) == space)
-                .forEach(this::restart);
-        recount();
+        for (FeedIndex index : List.of(withoutPrevious, withPrevious)) {
+            index.inSpace(space).forEach(feed -> feed.histories.values().forEach(this::restart));
+        }
     }
 
     /**

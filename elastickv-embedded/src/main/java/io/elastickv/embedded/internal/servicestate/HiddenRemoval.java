@@ -68,7 +68,6 @@ public final class HiddenRemoval {
 
     private CommandResult clear(int first, byte space) {
         system.feeds.restart(space);
-        system.keyWaits.forgetAll();
         byte[] prefix = space == HiddenKeys.VISIBLE ? new byte[0] : UnsafeBytes.array(HiddenKeys.prefix(space));
         int last = system.entries.lastSlot;
         long work = 0;
@@ -89,6 +88,7 @@ public final class HiddenRemoval {
         long nowMillis = system.entries.now();
         long live = 0;
         for (KeyInterval keys : store.read(slot, reader -> reader.intervalsOf(space))) {
+            system.keyWaits.changed(slot, keys);
             live += store.read(slot, reader -> reader.count(keys) - reader.countExpired(keys, nowMillis));
             store.beginWrite(slot);
             store.removeRange(slot, keys);

@@ -6,9 +6,9 @@ import io.elastickv.embedded.internal.command.KeyWaitQuery;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.Timed;
-import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -33,9 +33,11 @@ public final class KeyWaits {
         /** The tickets of the changed keys, until the caller confirms that it has received them. */
         final Set<Long> changed = new LinkedHashSet<>();
 
+        /** The keys for which this set has registrations, so that dropping the set need not examine other keys. */
+        final Set<AwaitedKey> keys = new HashSet<>();
+
         long sequence;
         long usedMillis;
-        boolean dropped;
 
         WaitSet(long id) {
             this.id = id;
@@ -44,11 +46,22 @@ public final class KeyWaits {
 
     private record Registration(WaitSet set, long ticket) {}
 
+    private static final class AwaitedKey {
+        final int slot;
+        final byte[] key;
+        final List<Registration> registrations = new ArrayList<>(1);
+
+        AwaitedKey(int slot, byte[] key) {
+            this.slot = slot;
+            this.key = key;
+        }
+    }
+
     private final ShardStore store;
     private final SystemEntries entries;
     private final Waiters polls;
     private final Map<Long, WaitSet> sets = new LinkedHashMap<>();
-    private final Map<ByteKey, List<Registration>> byKey = new LinkedHashMap<>();
+    private final SlotKeyIndex<AwaitedKey> byKey = new SlotKeyIndex<>(KeyInterval.order(false));
     private long nextCleanupMillis;
 
     KeyWaits(ShardStore store, SystemEntries entries, Waiters polls) {
@@ -94,32 +107,42 @@ public final class KeyWaits {
         EntryInfo entry = store.describe(slot, item.key());
         long version = entry == null || Timed.isExpired(entry.expiresAtMillis(), nowMillis) ? 0 : entry.version();
         Registration registration = new Registration(set, item.ticket());
-        if (version == item.version()) {
-            byKey.computeIfAbsent(new ByteKey(item.key()), key -> new ArrayList<>(1))
-                    .add(registration);
-        } else {
+        if (version != item.version()) {
             report(registration);
+            return;
         }
+        AwaitedKey awaited = byKey.get(slot, item.key());
+        if (awaited == null) {
+            awaited = new AwaitedKey(slot, item.key());
+            byKey.put(slot, item.key(), awaited);
+        }
+        awaited.registrations.add(registration);
+        set.keys.add(awaited);
     }
 
     /** Reports that the current command has written or removed a key. */
-    void changed(byte[] key) {
+    void changed(int slot, byte[] key) {
         if (byKey.isEmpty()) {
             return;
         }
-        List<Registration> waiting = byKey.remove(new ByteKey(key));
-        if (waiting != null) {
-            waiting.forEach(this::report);
+        AwaitedKey awaited = byKey.get(slot, key);
+        if (awaited != null) {
+            changed(awaited);
         }
         dropIdleSets(entries.now());
     }
 
     /** Reports that the current command has removed a range of keys from one slot. */
     void changed(int slot, KeyInterval keys) {
-        byKey.keySet().stream()
-                .filter(key -> keys.contains(key.bytes) && KeySlot.of(key.bytes) == slot)
-                .toList()
-                .forEach(key -> changed(key.bytes));
+        byKey.within(slot, keys).forEach(this::changed);
+    }
+
+    private void changed(AwaitedKey awaited) {
+        byKey.remove(awaited.slot, awaited.key);
+        for (Registration registration : awaited.registrations) {
+            registration.set.keys.remove(awaited);
+            report(registration);
+        }
     }
 
     private void report(Registration registration) {
@@ -139,10 +162,19 @@ public final class KeyWaits {
             return;
         }
         nextCleanupMillis = nowMillis + IDLE_MILLIS / 10;
-        sets.values().forEach(set -> set.dropped = nowMillis - set.usedMillis > IDLE_MILLIS);
-        if (sets.values().removeIf(set -> set.dropped)) {
-            byKey.values().forEach(waiting -> waiting.removeIf(registration -> registration.set.dropped));
-            byKey.values().removeIf(List::isEmpty);
+        sets.values().stream()
+                .filter(set -> nowMillis - set.usedMillis > IDLE_MILLIS)
+                .toList()
+                .forEach(this::drop);
+    }
+
+    private void drop(WaitSet set) {
+        sets.remove(set.id);
+        for (AwaitedKey awaited : set.keys) {
+            awaited.registrations.removeIf(registration -> registration.set == set);
+            if (awaited.registrations.isEmpty()) {
+                byKey.remove(awaited.slot, awaited.key);
+            }
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.servicestate;
 
+import io.elastickv.embedded.internal.common.KeyInterval;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
@@ -21,6 +22,18 @@ final class PrefixIndex<T> {
     @Nullable
     T get(byte[] prefix) {
         return sorted.get(prefix);
+    }
+
+    void remove(byte[] prefix) {
+        sorted.remove(prefix);
+    }
+
+    /** Passes the value of each prefix that a key in a range can have to {@code action}. */
+    void forEachOverlapping(KeyInterval keys, Consumer<T> action) {
+        if (!keys.isEmpty()) {
+            forEachOf(keys.from(), action);
+            SlotKeyIndex.valuesWithin(sorted, keys.after(keys.from())).forEach(action);
+        }
     }
 
     /** Returns a view of the values that supports removal. */

@@ -46,7 +46,7 @@ public final class ServiceState {
 
     /** Writes an entry like {@link ShardStore#put}, and records the change for watches. */
     public void put(int slot, byte[] key, byte[] value, long version, long expiresAtMillis) {
-        keyWaits.changed(key);
+        keyWaits.changed(slot, key);
         if (feeds.isEmpty()) {
             // Only a watch needs to know about the old entry, so a shard without watches does not read it.
             store.put(slot, key, value, version, expiresAtMillis);
@@ -77,7 +77,7 @@ public final class ServiceState {
         byte[] previous = previousValue(slot, key);
         long old = store.remove(slot, key);
         if (old != ShardStore.ABSENT) {
-            keyWaits.changed(key);
+            keyWaits.changed(slot, key);
             feeds.changed(
                     slot, hadExpired(old) ? KeyChange.Kind.EXPIRE : KeyChange.Kind.DELETE, key, NO_VALUE, previous);
         }
