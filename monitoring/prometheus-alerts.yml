@@ -27,7 +27,7 @@ groups:
           severity: critical
         annotations:
           summary: "Node {{ $labels.node }} is full."
-          description: The shards of this node accept only reads and deletes. Delete data, or add memory or nodes.
+          description: The shards of this node refuse writes that add data. Delete data, or add memory or nodes.
 
       - alert: ElastickvMemoryHigh
         expr: elastickv_memory_used_bytes / elastickv_memory_limit_bytes > 0.85

@@ -13,7 +13,7 @@ import java.util.OptionalLong;
  *     heap, this number is the memory of the whole process. If the node stores values on the heap, this number is the
  *     size of the stored entries.
  * @param limitBytes the value of {@code usedBytes} at which the node becomes full, or empty if no limit is known
- * @param full whether the node has reached a limit, so that its shards accept only reads and deletes
+ * @param full whether the node has reached a limit, so that its shards refuse writes that add data
  */
 public record MemoryInfo(
         String node, boolean offHeap, long storedBytes, long usedBytes, OptionalLong limitBytes, boolean full) {}

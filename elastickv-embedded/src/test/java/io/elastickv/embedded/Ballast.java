@@ -7,10 +7,13 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.OverloadedException;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Fills the memory of a test cluster through the public API, so that the nodes refuse writes. */
 public final class Ballast {
-    private static final Bytes PROBE = Bytes.utf8("ballast");
+    /** Each probe needs a new key, because a full node accepts a write that replaces a value. */
+    private static final AtomicInteger PROBES = new AtomicInteger();
+
     private static final Bytes VALUE = Bytes.copyOf(new byte[256 << 10]);
     private static final int MAX_VALUES = 400;
 
@@ -39,7 +42,7 @@ public final class Ballast {
 
     /** Asserts that the node refuses writes because its memory is full. */
     public static void assertFull(ElastickvNode node) {
-        assertThatThrownBy(() -> node.store().put(PROBE, PROBE))
+        assertThatThrownBy(() -> node.store().put(Bytes.utf8("probe" + PROBES.incrementAndGet()), Bytes.empty()))
                 .isInstanceOf(OverloadedException.class)
                 .hasMessageContaining("is full");
     }

@@ -12,6 +12,7 @@ import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.ExpiryCondition;
+import io.elastickv.api.Fence;
 import io.elastickv.api.Grant;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.OverloadedException;
@@ -41,13 +42,14 @@ class FullNodeRemovalIT {
     private static ElastickvNode node;
     private static KeyValueStore store;
     private static Grant grant;
+    private static Fence fence;
 
     @BeforeAll
     static void fill() throws InterruptedException {
         cluster = Ballast.smallCluster(3);
         node = cluster.node(1);
         store = node.store();
-        for (String name : List.of("store", "batch", "transaction", "function", "map", "bounded", "shorter")) {
+        for (String name : List.of("store", "batch", "transaction", "function", "map", "bounded", "shorter", "same")) {
             map(name).putAll(IntStream.range(0, ENTRIES).boxed().collect(Collectors.toMap(i -> "k" + i, i -> 1L)));
         }
         for (ElastickvNode member : cluster.running()) {
@@ -60,6 +62,16 @@ class FullNodeRemovalIT {
                 return value;
             });
         }
+        for (int i = 0; i < ENTRIES; i++) {
+            node.queue("jobs", Codecs.utf8()).enqueue("job".repeat(100));
+            node.sortedSet("scores", Codecs.utf8()).add("k" + i, 1);
+            node.set("open", Codecs.utf8()).add("k" + i);
+        }
+        fence = node.coordination()
+                .withLease(Duration.ofHours(1))
+                .mutex("fence")
+                .acquire()
+                .fence();
         grant = node.coordination().withLease(Duration.ofHours(1)).mutex("held").acquire();
         Ballast.fill(cluster);
     }
@@ -83,10 +95,10 @@ class FullNodeRemovalIT {
     }
 
     @Test
-    void aBatchRunsUnlessAWrittenValueRemains() {
+    void aBatchRunsUnlessItAddsData() {
         Bytes key = key("batch", 0);
         assertThatThrownBy(() -> store.execute(
-                        Batch.builder().delete(key).put(key, VALUE).build()))
+                        Batch.builder().delete(key).put(key, Bytes.utf8("10")).build()))
                 .isInstanceOf(OverloadedException.class);
         Bytes first = Bytes.utf8("{tag}1");
         Bytes second = Bytes.utf8("{tag}2");
@@ -103,10 +115,10 @@ class FullNodeRemovalIT {
     }
 
     @Test
-    void aValueIsReplacedOnlyByAShorterValue() {
+    void aValueIsNotReplacedByALongerValue() {
         Bytes key = key("shorter", 0);
         PutOptions ifUnchanged = PutOptions.defaults().when(Condition.valueIs(VALUE));
-        assertThatThrownBy(() -> store.put(key, Bytes.utf8("2"), ifUnchanged)).isInstanceOf(OverloadedException.class);
+        assertThatThrownBy(() -> store.put(key, Bytes.utf8("10"), ifUnchanged)).isInstanceOf(OverloadedException.class);
         assertThat(store.put(key, Bytes.empty(), ifUnchanged).applied()).isTrue();
     }
 
@@ -128,7 +140,7 @@ class FullNodeRemovalIT {
         List<CompletableFuture<Bytes>> calls = new ArrayList<>();
         for (int i = 0; i < ENTRIES; i++) {
             deletes.add(node.functions().callAsync("delete", key("function", i), VALUE));
-            calls.add(node.functions().callAsync("set", key("function", i), VALUE));
+            calls.add(node.functions().callAsync("set", key("function", i), Bytes.utf8("10")));
         }
         deletes.forEach(CompletableFuture::join);
         await().until(() -> calls.stream().allMatch(CompletableFuture::isDone));
@@ -152,6 +164,43 @@ class FullNodeRemovalIT {
         assertThat(map.size()).isEqualTo(ENTRIES - 10);
         map.clear();
         assertThat(map.size()).isZero();
+    }
+
+    @Test
+    void valuesAreChangedThroughEveryApi() {
+        var map = map("same");
+        map.put("k0", 2L);
+        assertThat(map.compareAndSet("k1", map.getVersioned("k1").orElseThrow().version(), 2L))
+                .isTrue();
+        map.merge("k2", 1L, Long::sum);
+        map.putAll(Map.of("k3", 2L, "k4", 2L));
+        store.increment(key("same", 5), 1);
+        node.functions().call("set", key("same", 6), Bytes.utf8("2"));
+        store.execute(Batch.builder()
+                .require(fence)
+                .put(key("same", 7), Bytes.utf8("2"))
+                .build());
+        assertThat(IntStream.range(0, 8).mapToObj(i -> map.get("k" + i).orElseThrow()))
+                .containsOnly(2L);
+
+        assertThat(node.set("open", Codecs.utf8()).add("k0")).isFalse();
+        assertThatThrownBy(() -> node.set("open", Codecs.utf8()).add("new")).isInstanceOf(OverloadedException.class);
+        node.sortedSet("scores", Codecs.utf8()).add("k0", 2);
+        assertThat(node.sortedSet("scores", Codecs.utf8()).score("k0")).hasValue(2);
+    }
+
+    @Test
+    void eachJobIsAcknowledgedTogetherWithItsSmallerResult() throws InterruptedException {
+        var jobs = node.queue("jobs", Codecs.utf8());
+        for (int i = 0; i < ENTRIES; i++) {
+            var job = jobs.receive(Duration.ofSeconds(20)).orElseThrow();
+            store.transact(tx -> {
+                tx.put(map("results"), "job" + job.id(), 1L);
+                return tx.acknowledge(job);
+            });
+        }
+        assertThat(map("results").size()).isEqualTo(ENTRIES);
+        assertThat(jobs.counts().size()).isZero();
     }
 
     @Test

@@ -20,7 +20,7 @@ class RedisOnFullNodeIT {
                 client.command("SET", "{tag}" + key, "v");
             }
             Ballast.fill(cluster);
-            assertThat(client.command("SET", "a", "w")).startsWith("-");
+            assertThat(client.command("SET", "a", "longer")).startsWith("-OOM ");
 
             assertThat(client.command("DEL", "a", "b")).isEqualTo(":2\r\n");
             assertThat(client.command("UNLINK", "c", "d")).isEqualTo(":2\r\n");

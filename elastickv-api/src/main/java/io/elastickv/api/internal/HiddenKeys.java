@@ -49,6 +49,9 @@ public final class HiddenKeys {
     /** The space of the markers that show which imports of backups are in progress. */
     public static final byte IMPORT = 0x14;
 
+    /** The space of the {@link EvictionMarks}. */
+    public static final byte MARK = 0x15;
+
     /** The number of bytes by which a hidden key is longer than its name. */
     public static final int OVERHEAD_BYTES = 18;
 

@@ -52,6 +52,7 @@ final class ArchitectureTest {
             "node.directory",
             "node.base",
             "backup",
+            "eviction",
             "memory",
             "client.inventory",
             "client.queue",

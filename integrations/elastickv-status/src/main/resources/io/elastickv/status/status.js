@@ -67,7 +67,7 @@ function showSummary({ nodes, shards }, loads, memory) {
     latest.cluster.error ?? (!shards.length && 'The cluster has not formed yet, or this node has not reached it.'),
     down.length && `Nodes that ${latest.node} cannot reach: ${listed(down)}.`,
     stopped.length && `Shards that are not serving: ${listed(stopped)}. A shard needs a majority of its replicas.`,
-    full.length && `Nodes that are full: ${listed(full)}. Their shards accept only reads and deletes.`,
+    full.length && `Nodes that are full: ${listed(full)}. Their shards refuse writes that add data.`,
   ].filter(Boolean);
   showNotice('problems', problems.join('\n'));
   if (stopped.length === shards.length) showHealth('unavailable', 'bad');

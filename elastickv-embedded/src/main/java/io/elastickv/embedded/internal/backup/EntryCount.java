@@ -27,11 +27,15 @@ final class EntryCount {
 
     /**
      * Returns whether an import needs the entry with the given key. The messages of topics are not restored, because
-     * subscribers would receive the messages again.
+     * subscribers would receive the messages again. The marks of evictable keys are not restored, because a mark is
+     * valid only for the write that created the mark.
      */
     static boolean isRestored(byte[] key) {
         byte space = HiddenKeys.spaceOf(key);
-        return !ReservedKeys.isServiceState(key) && space != HiddenKeys.MESSAGE && space != HiddenKeys.IMPORT;
+        return !ReservedKeys.isServiceState(key)
+                && space != HiddenKeys.MESSAGE
+                && space != HiddenKeys.IMPORT
+                && space != HiddenKeys.MARK;
     }
 
     /** Returns whether an import would write hidden entries. */

@@ -24,6 +24,7 @@ import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.routing.Completion;
+import io.elastickv.embedded.internal.routing.FullNodes;
 import io.elastickv.embedded.internal.routing.Requests;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;
@@ -113,6 +114,16 @@ public final class Store {
     /** Returns a store whose writes are not refused when the memory of a node is full. */
     public Store evenIfFull() {
         return new Store(router, callbacks, timeoutNanos, acrossSlots, requests.evenIfFull());
+    }
+
+    public FullNodes fullNodes() {
+        return router.fullNodes();
+    }
+
+    /** Returns the full nodes among the nodes that store a slot. */
+    public List<String> fullReplicasOf(int slot) {
+        RouteTable table = router.table();
+        return table == null ? List.of() : router.fullNodes().among(table.ofSlot(slot));
     }
 
     /** Returns the blocking API of this store. */

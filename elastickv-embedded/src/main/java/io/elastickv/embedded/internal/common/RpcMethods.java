@@ -143,5 +143,8 @@ public final class RpcMethods {
     /** Counts or lists a node's subscriptions, or announces the setting for keyspace notifications. */
     public static final int SUBSCRIPTIONS = 50;
 
+    /** Exchanges the policy for evicting Redis keys, and asks how long keys have been unused. */
+    public static final int EVICTION = 56;
+
     private RpcMethods() {}
 }

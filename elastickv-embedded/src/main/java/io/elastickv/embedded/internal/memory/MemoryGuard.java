@@ -46,6 +46,15 @@ public final class MemoryGuard {
     private static final double RESUME_BELOW = 0.9;
 
     /**
+     * Eviction keeps the stored data below this fraction of the node's capacity. The fraction is below
+     * {@link #RESUME_BELOW}, so eviction also makes a full node accept writes again.
+     */
+    private static final double EVICT_ABOVE = 0.85;
+
+    /** One round of eviction releases this fraction of the capacity. Several nodes may evict from a shard at once. */
+    private static final double EVICTION_STEP = 0.01;
+
+    /**
      * The maximum amount of stored data on the heap. With off-heap storage, the only stored data on the heap is a set
      * of counters for each map.
      */
@@ -69,6 +78,9 @@ public final class MemoryGuard {
     private long ceilingBytes = Long.MAX_VALUE;
 
     private volatile boolean full;
+
+    /** The estimated amount of stored data at which the node becomes full. */
+    private volatile long capacityBytes = Long.MAX_VALUE;
 
     /**
      * The bytes of watch history (past changes that are kept for watchers) that can be dropped when memory gets scarce.
@@ -213,13 +225,14 @@ public final class MemoryGuard {
     public boolean poll() {
         long stored = storedBytes.getAsLong();
         String reached = reachedLimit(stored);
+        capacityBytes = processBytes == null ? limitBytes : estimateCapacity(stored, processBytes);
         if ((reached != null) == full) {
             return false;
         }
         full = reached != null;
         if (full) {
             LOG.warn(
-                    "node {} is full with {} MiB of data, so its shards accept only reads and deletes. {}",
+                    "node {} is full with {} MiB of data, so its shards refuse writes that add data. {}",
                     node,
                     stored >> 20,
                     reached);
@@ -227,6 +240,32 @@ public final class MemoryGuard {
             LOG.info("node {} has room for writes again", node);
         }
         return true;
+    }
+
+    /** Returns how much data the next round of eviction should delete, or 0. Any thread may call this. */
+    public long bytesToEvict() {
+        long capacity = capacityBytes;
+        return storedBytes.getAsLong() - droppableBytes > EVICT_ABOVE * capacity
+                ? Math.max(1, (long) (EVICTION_STEP * capacity))
+                : 0;
+    }
+
+    /**
+     * Estimates the capacity for off-heap data. Evicting entries may not shrink the process, and then lowers the sum of
+     * the stored and the free memory. If the estimate followed that sum, eviction would never end. The estimate
+     * therefore falls only while nothing is evicted, or if the node is full.
+     */
+    private long estimateCapacity(long stored, LongSupplier process) {
+        long used = stored < NEGLIGIBLE * limitBytes ? 0 : process.getAsLong();
+        if (used == 0 || limitBytes == ProcessMemory.UNLIMITED) {
+            return Long.MAX_VALUE;
+        } else if (used >= CRITICAL * limitBytes) {
+            return (long) ((1 - EVICTION_STEP) * Math.min(capacityBytes, ceilingBytes));
+        } else if (ceilingBytes != Long.MAX_VALUE) {
+            return Math.min(capacityBytes, ceilingBytes);
+        }
+        long current = stored + (long) (HIGH * limitBytes) - used;
+        return stored < RESUME_BELOW * EVICT_ABOVE * capacityBytes ? current : Math.max(capacityBytes, current);
     }
 
     /** Describes the limit that the node has reached and how to make room. Returns null if the node has room. */

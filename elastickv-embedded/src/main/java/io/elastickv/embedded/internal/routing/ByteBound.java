@@ -28,6 +28,11 @@ final class ByteBound {
         return true;
     }
 
+    /** Reserves the given number of bytes even if they do not fit. */
+    void takeEvenIfOver(int bytes) {
+        held.addAndGet(bytes);
+    }
+
     void giveBack(int bytes) {
         held.addAndGet(-bytes);
     }

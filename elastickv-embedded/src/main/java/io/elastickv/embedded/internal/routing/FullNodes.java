@@ -1,34 +1,45 @@
 package io.elastickv.embedded.internal.routing;
 
+import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.OverloadedException;
+import io.elastickv.api.internal.FullNode;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CoordinationCommand;
 import io.elastickv.embedded.internal.command.Patch;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.TransactionCommand;
-import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.files.FileErrors;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the nodes that have reported that their memory is full. This class is thread-safe.
  *
  * <p>A full replica cannot reject a log entry that is already committed, so writes must be stopped earlier. If a shard
- * has a replica on a full node, the caller's node rejects the writes to that shard before sending them. Writes that
- * only delete data are still allowed.
+ * has a replica on a full node, the caller's node sends a write to that shard only if the write does not make the data
+ * grow (ADR 0072).
  */
 public final class FullNodes {
     private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
-    private final Set<String> full = ConcurrentHashMap.newKeySet();
+    /** Limits the commands that a {@link FullNodeWrite} holds back. */
+    final ByteBound held = new ByteBound(MemoryLimits.HERE.pendingBytes());
 
+    private final Map<String, MemoryReserve> full = new ConcurrentHashMap<>();
+
+    private volatile BooleanSupplier expectsRoom = () -> false;
+    private volatile Function<String, CompletableFuture<Optional<MemoryInfo>>> reports =
+            node -> CompletableFuture.completedFuture(Optional.empty());
     private volatile String self = "";
     private volatile BooleanSupplier lacksDescriptors = () -> false;
 
@@ -38,36 +49,67 @@ public final class FullNodes {
         lacksDescriptors = shortage;
     }
 
+    /** Makes a write that a full node cannot take wait for as long as {@code roomIsExpected} returns true. */
+    public void waitWhile(BooleanSupplier roomIsExpected) {
+        expectsRoom = roomIsExpected;
+    }
+
+    /** Sets the function that asks a node for its memory use. The function's future must not fail. */
+    public void askForMemoryWith(Function<String, CompletableFuture<Optional<MemoryInfo>>> memoryOfNode) {
+        reports = memoryOfNode;
+    }
+
     public void set(String node, boolean isFull) {
         if (isFull) {
-            full.add(node);
+            full.computeIfAbsent(node, MemoryReserve::new);
         } else {
             full.remove(node);
         }
     }
 
     public boolean contains(String node) {
-        return full.contains(node);
+        return full.containsKey(node);
     }
 
-    /** Returns the reason for refusing the command, or null if the command may be sent to the shard. */
+    public boolean isEmpty() {
+        return full.isEmpty();
+    }
+
+    /** Returns the full nodes among the nodes that hold the replicas of a shard. */
+    public List<String> among(ShardRoute shard) {
+        return shard.replicas().stream().filter(this::contains).toList();
+    }
+
+    /** Takes bytes from the memory that a node may use beyond its limit. The result is false if they do not fit. */
+    public CompletableFuture<Boolean> takeReserve(String node, long bytes, long nowNanos) {
+        MemoryReserve reserve = full.get(node);
+        return reserve == null ? CompletableFuture.completedFuture(true) : reserve.take(bytes, nowNanos, reports);
+    }
+
+    boolean expectsRoom() {
+        return expectsRoom.getAsBoolean();
+    }
+
+    /** Returns the reason for refusing the command if this node lacks file descriptors, and null otherwise. */
+    @Nullable
+    OverloadedException descriptorRefusal(Command command) {
+        return lacksDescriptors.getAsBoolean() && stores(command)
+                ? new OverloadedException(
+                        "node " + self + " refuses writes for now. " + FileErrors.DESCRIPTOR_ADVICE + ".", RETRY_AFTER)
+                : null;
+    }
+
+    /**
+     * Returns the reason for refusing the command if the command turns out to add data. Returns null if the command may
+     * be sent to the shard in any case.
+     */
     @Nullable
     OverloadedException refusal(ShardRoute shard, Command command) {
-        if (lacksDescriptors.getAsBoolean() && stores(command)) {
-            return new OverloadedException(
-                    "node " + self + " refuses writes for now. " + FileErrors.DESCRIPTOR_ADVICE + ".", RETRY_AFTER);
-        }
         if (full.isEmpty() || !stores(command)) {
             return null;
         }
-        List<String> nodes = shard.replicas().stream().filter(full::contains).toList();
-        return nodes.isEmpty()
-                ? null
-                : new OverloadedException(
-                        "shard " + shard.id() + ": the memory of " + nodes
-                                + " is full; delete keys, give the nodes more memory, or add nodes (the log"
-                                + " of a full node names the limit that it has reached)",
-                        RETRY_AFTER);
+        List<String> nodes = among(shard);
+        return nodes.isEmpty() ? null : FullNode.refusal(shard.id(), nodes);
     }
 
     private static boolean stores(Object command) {
@@ -87,9 +129,8 @@ public final class FullNodes {
             return leavesValue(batch);
         }
         if (command instanceof Command.Put put) {
-            // A put is allowed if its condition ensures that it replaces a longer value. Such a put frees memory, like
-            // a delete.
-            return !(put.condition() instanceof Precondition.ValueIs old && put.value().length < old.value().length);
+            // The condition ensures that such a put replaces a value that is at least as long.
+            return !(put.condition() instanceof Precondition.ValueIs old && put.value().length <= old.value().length);
         }
         return command instanceof Command.PutAll
                 || command instanceof Patch
@@ -102,9 +143,7 @@ public final class FullNodes {
     private static boolean leavesValue(Command.AtomicBatch batch) {
         Set<ByteBuffer> written = new HashSet<>();
         for (Command.Step step : batch.steps()) {
-            // Ignore the internal entry that stores the result of a function call. The entry is small and expires, and
-            // must not prevent a function from deleting keys on a full node.
-            if (stores(step) && !ReservedKeys.isServiceState(step.key())) {
+            if (stores(step) && Growth.counts(step.key())) {
                 written.add(ByteBuffer.wrap(step.key()));
             } else if (step instanceof Command.Delete delete && delete.condition() instanceof Precondition.Always) {
                 written.remove(ByteBuffer.wrap(step.key()));

@@ -118,12 +118,33 @@ public final class Requests {
     /** Like {@link #write}, but the result may be {@link CommandResult.Blocked}. */
     private void writeOnce(
             int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
-        ShardRoute owner = openTable().ofSlot(slot);
-        OverloadedException refusal = evenIfFull ? null : router.fullNodes().refusal(owner, command);
-        if (refusal != null) {
-            completion.failure(refusal);
+        FullNodes fullNodes = router.fullNodes();
+        OverloadedException shortage = evenIfFull ? null : fullNodes.descriptorRefusal(command);
+        if (shortage != null) {
+            completion.failure(shortage);
             return;
         }
+        OverloadedException refusal =
+                evenIfFull ? null : fullNodes.refusal(openTable().ofSlot(slot), command);
+        if (refusal == null) {
+            send(slot, command, bytes, deadlineNanos, completion);
+            return;
+        }
+        FullNodeWrite write = new FullNodeWrite(
+                router,
+                slot,
+                command,
+                deadlineNanos,
+                refusal,
+                (accepted, callback) -> send(slot, accepted, bytes, deadlineNanos, callback),
+                completion);
+        if (!write.start(patient)) {
+            completion.failure(refusal);
+        }
+    }
+
+    private void send(int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
+        ShardRoute owner = openTable().ofSlot(slot);
         ShardOperation.Write write =
                 new ShardOperation.Write(slot, command, scheduler().nanoTime(), deadlineNanos, completion);
         if (bytes == Router.ALWAYS_ADMITTED && carriesParts(command)) {

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class HiddenWritesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Bytes KEY = Bytes.utf8("key");
+    private static final Bytes LONGER = Bytes.utf8("longer");
     private static final int SLOT = KeySlot.of(KEY);
     private static final Bytes HIDDEN = HiddenKeys.of(HiddenKeys.database(1), SLOT, new byte[] {1});
 
@@ -104,11 +105,11 @@ final class HiddenWritesTest {
         node.router.activated(ClusterVersion.THIRD);
         store.put(HIDDEN, KEY);
         node.router.fullNodes().set("n1", true);
-        assertThatThrownBy(() -> store.put(HIDDEN, KEY)).isInstanceOf(OverloadedException.class);
+        assertThatThrownBy(() -> store.put(HIDDEN, LONGER)).isInstanceOf(OverloadedException.class);
         assertThatThrownBy(() -> rewrite(false)).isInstanceOf(OverloadedException.class);
 
         rewrite(true);
-        assertThat(store.get(HIDDEN).map(VersionedValue::value)).contains(Bytes.empty());
+        assertThat(store.get(HIDDEN).map(VersionedValue::value)).contains(LONGER);
         assertThat(store.delete(HIDDEN)).isTrue();
     }
 
@@ -117,7 +118,7 @@ final class HiddenWritesTest {
             if (freesMemory) {
                 NodeInternals.allowOnFullNode(transaction);
             }
-            transaction.put(HIDDEN, Bytes.empty());
+            transaction.put(HIDDEN, LONGER);
             return true;
         });
     }

@@ -110,11 +110,17 @@ final class PatchedWritesTest {
     }
 
     @Test
-    void aFullNodeRefusesTheWrite() {
+    void aFullNodeAcceptsAPatchOnlyIfTheValueDoesNotGrow() {
         node.router.activated(ClusterVersion.THIRD);
         node.router.fullNodes().set("n1", true);
 
-        assertThatThrownBy(() -> store.transact(tx -> increment(tx, FIRST))).isInstanceOf(OverloadedException.class);
+        store.transact(tx -> increment(tx, FIRST));
+        assertThatThrownBy(() -> store.transact(tx -> {
+                    byte[] old = tx.get(FIRST).orElseThrow().toByteArray();
+                    tx.put(FIRST, Bytes.copyOf(Arrays.copyOf(old, old.length + 1)));
+                    return true;
+                }))
+                .isInstanceOf(OverloadedException.class);
     }
 
     private long logBytesOf(Runnable write) {

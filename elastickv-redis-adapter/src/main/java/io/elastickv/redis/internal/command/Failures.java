@@ -4,6 +4,7 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.FullNode;
 import io.elastickv.api.internal.collection.WrongTypeException;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.concurrent.CompletionException;
@@ -20,7 +21,18 @@ public final class Failures {
 
     private static final Logger LOG = LoggerFactory.getLogger(Failures.class);
 
+    /** Redis's own text, which some clients compare. The log of the full node names the limit and the remedy. */
+    private static final String OUT_OF_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
+
     private Failures() {}
+
+    /**
+     * Returns whether a request of several commands had no effect, and may have failed because of only one command. The
+     * commands should then run again one by one.
+     */
+    static boolean mayConcernOneCommand(Throwable failure) {
+        return cause(failure) instanceof InvalidRequestException || FullNode.isRefusal(cause(failure));
+    }
 
     /** Returns the error reply for {@code failure}. */
     public static Reply replyTo(Throwable failure) {
@@ -33,6 +45,9 @@ public final class Failures {
         }
         if (cause instanceof UnavailableException) {
             return Reply.error("CLUSTERDOWN The cluster is down: not applied: " + cause.getMessage());
+        }
+        if (FullNode.isRefusal(cause)) {
+            return Reply.error(OUT_OF_MEMORY);
         }
         if (cause instanceof OverloadedException overloaded) {
             return Reply.error("TRYAGAIN Overloaded: not applied, try again in "
@@ -51,8 +66,8 @@ public final class Failures {
 
     /**
      * Returns the error for the commands that are refused because an earlier command of their connection got the reply
-     * {@code error}. Returns null if {@code error} is an ordinary error such as {@code WRONGTYPE}, after which Redis
-     * also runs the later commands.
+     * {@code error}. Returns null if {@code error} is an ordinary error such as {@code WRONGTYPE} or {@code OOM}, after
+     * which Redis also runs the later commands.
      */
     public static @Nullable Reply refusalAfter(Reply.Failure error) {
         String reason = "not applied: an earlier command on this connection failed; send the commands again";
@@ -64,7 +79,7 @@ public final class Failures {
                 : null;
     }
 
-    /** Returns whether an error says that a command was refused because a node is busy or full. */
+    /** Returns whether an error says that a command was refused because a node is busy. */
     public static boolean isOverload(Reply.Failure error) {
         return error.line().startsWith("TRYAGAIN ");
     }

@@ -1,7 +1,6 @@
 package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.api.InvalidRequestException;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -155,8 +154,7 @@ final class SharedWrites {
             for (int i = 0; i < writes.size(); i++) {
                 writes.get(i).reply.complete(all.items().get(i));
             }
-        } else if (writes.size() > 1
-                && (failure == null || Failures.cause(failure) instanceof InvalidRequestException)) {
+        } else if (writes.size() > 1 && (failure == null || Failures.mayConcernOneCommand(failure))) {
             // The request was refused as a whole and had no effect. The cause may concern only one of the commands.
             for (Write write : writes) {
                 List<Write> alone = List.of(write);

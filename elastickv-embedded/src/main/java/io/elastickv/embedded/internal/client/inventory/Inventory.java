@@ -166,6 +166,16 @@ public final class Inventory {
                 .toList();
     }
 
+    /** Asks one node for its memory. The result is empty if the node does not answer within a second. */
+    public CompletableFuture<Optional<MemoryInfo>> memoryOf(String node) {
+        return nodeReports
+                .collect(
+                        List.of(node),
+                        false,
+                        store.nanoTime() + Duration.ofSeconds(1).toNanos())
+                .thenApply(reports -> Optional.ofNullable(reports.get(node)).map(NodeReport::memory));
+    }
+
     private static Collection<Item> read(Subject subject, Store limited) {
         long deadlineNanos = limited.deadlineNanos();
         limited.await(false, ThirdVersion::await);

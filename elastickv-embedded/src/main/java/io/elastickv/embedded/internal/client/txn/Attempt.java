@@ -5,6 +5,7 @@ import io.elastickv.api.Fence;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.FullNode;
 import io.elastickv.embedded.internal.client.CallbackBatcher;
 import io.elastickv.embedded.internal.client.Fences;
 import io.elastickv.embedded.internal.client.Store;
@@ -318,16 +319,28 @@ final class Attempt implements AutoCloseable {
             // Only the reads need to be validated, and a query can do that without a log entry.
             return Futures.guarded(() -> draft.reads.isCurrent(store.until(deadlineNanos)));
         }
-        return Futures.guarded(() -> {
-            SlotBatches batches = draft.toBatches(store.isActive(ClusterVersion.THIRD));
-            return coordinator.commit(batches, draft.allowedOnFullNode).thenApply(result -> {
-                boolean applied = TwoPhaseCommit.isApplied(result);
-                if (applied && locks != null) {
-                    locks.committed(batches);
-                }
-                return applied;
-            });
-        });
+        return Futures.guarded(() -> GrowthCheck.of(draft, store.until(deadlineNanos)))
+                .thenCompose(growth -> growth == GrowthCheck.Verdict.CONFLICT
+                        ? CompletableFuture.completedFuture(false)
+                        : send(growth));
+    }
+
+    private CompletableFuture<Boolean> send(GrowthCheck.Verdict growth) {
+        SlotBatches batches = draft.toBatches(store.isActive(ClusterVersion.THIRD));
+        return coordinator
+                .commit(batches, growth == GrowthCheck.Verdict.ACCEPTED)
+                .thenApply(result -> {
+                    boolean applied = TwoPhaseCommit.isApplied(result);
+                    if (applied && locks != null) {
+                        locks.committed(batches);
+                    }
+                    return applied;
+                })
+                // If a node has become full since the check, the next attempt finds out whether the data grows.
+                .exceptionallyCompose(failure ->
+                        growth == GrowthCheck.Verdict.NOT_NEEDED && FullNode.isRefusal(Futures.cause(failure))
+                                ? CompletableFuture.completedFuture(false)
+                                : CompletableFuture.failedFuture(failure));
     }
 
     /**

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.client.txn;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Fence;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.EvictionMarks;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.ExpiryChange;
@@ -102,6 +103,12 @@ final class Draft {
     /** Whether every call that has written a key may commit although the memory of a node is full. */
     boolean allowedOnFullNode = true;
 
+    /** Whether every call that has written a key may at least use the reserve of a full node. */
+    boolean mayUseReserve = true;
+
+    /** The keys whose latest value a Redis client has written, and that the commit marks as evictable. */
+    final Set<Bytes> markedKeys = new LinkedHashSet<>();
+
     /** Returns true for a key that probably nobody is watching. */
     private final Predicate<Bytes> isProbablyUnwatched;
 
@@ -134,6 +141,9 @@ final class Draft {
             Write replaced = systemWrites.put(key, write);
             bytes += write.valueBytes() - (replaced == null ? 0 : replaced.valueBytes());
             return;
+        }
+        if (!write.onlyExpiry()) {
+            markedKeys.remove(key);
         }
         Write previous = latestWrites.put(key, write);
         if (previous != null && previous.isPut() && write.isPut() && (isPage(key) || isProbablyUnwatched.test(key))) {
@@ -198,6 +208,10 @@ final class Draft {
                 patched.add(UnsafeBytes.wrap(patch.key()));
             }
             batches.add(patch != null ? patch : step);
+        }
+        for (Bytes key : markedKeys) {
+            byte[] mark = EvictionMarks.markOf(UnsafeBytes.array(key));
+            batches.add(new Command.Put(mark, new byte[0], Precondition.ALWAYS, ExpiryChange.NEVER, false));
         }
         unwatched.forEach(key -> batches.require(UnsafeBytes.array(key), new Precondition.Unwatched()));
         systemWrites.forEach((key, write) -> batches.add(write.toStep(key)));

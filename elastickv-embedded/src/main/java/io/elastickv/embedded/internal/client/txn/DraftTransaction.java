@@ -12,6 +12,8 @@ import io.elastickv.api.Topic;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.VersionedValue;
+import io.elastickv.api.internal.EvictionMarks;
+import io.elastickv.api.internal.FullNode;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.Message;
 import io.elastickv.api.internal.NodeInternals;
@@ -42,7 +44,8 @@ import org.jspecify.annotations.Nullable;
  * The {@link Transaction} that is passed to one run of the application's code. The writes stay in this object until the
  * code has returned, so code that throws an exception changes nothing.
  */
-final class DraftTransaction implements Transaction, NodeInternals.InternalTransaction {
+final class DraftTransaction
+        implements Transaction, NodeInternals.InternalTransaction, FullNode.ReserveUser, EvictionMarks.Marking {
 
     private final Attempt attempt;
     private final Draft draft;
@@ -64,6 +67,8 @@ final class DraftTransaction implements Transaction, NodeInternals.InternalTrans
     private final Set<Fence> fences = new LinkedHashSet<>();
     private final Map<TransactionalMap<?, ?>, Integer> putsByMap = new LinkedHashMap<>();
     private boolean allowedOnFullNode;
+    private boolean mayUseReserve;
+    private int minMarkedBytes = Integer.MAX_VALUE;
     private boolean ended;
 
     DraftTransaction(Attempt attempt, CallSize size, long deadlineNanos, boolean onlyCommittedData) {
@@ -344,6 +349,16 @@ final class DraftTransaction implements Transaction, NodeInternals.InternalTrans
         allowedOnFullNode = true;
     }
 
+    @Override
+    public void allowReserve() {
+        mayUseReserve = true;
+    }
+
+    @Override
+    public void markWrites(int minValueBytes) {
+        minMarkedBytes = minValueBytes;
+    }
+
     boolean hasWrites() {
         return !writes.isEmpty();
     }
@@ -376,6 +391,12 @@ final class DraftTransaction implements Transaction, NodeInternals.InternalTrans
                 key, write, write.expiry() instanceof ExpiryChange.At ? attempt.latestLeaderMillis(key) : wallMillis));
         draft.fences.addAll(fences);
         draft.allowedOnFullNode &= allowedOnFullNode || writes.isEmpty();
+        draft.mayUseReserve &= mayUseReserve || allowedOnFullNode || writes.isEmpty();
+        writes.forEach((key, write) -> {
+            if (write.isPut() && EvictionMarks.isNeeded(key, Objects.requireNonNull(write.value()), minMarkedBytes)) {
+                draft.markedKeys.add(key);
+            }
+        });
     }
 
     /**

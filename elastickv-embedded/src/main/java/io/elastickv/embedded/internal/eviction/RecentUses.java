@@ -1,0 +1,68 @@
+package io.elastickv.embedded.internal.eviction;
+
+import java.util.function.LongSupplier;
+import java.util.zip.CRC32C;
+
+/**
+ * Remembers approximately when the clients of this node last used each key, in a table of fixed size. Thread-safe.
+ *
+ * <p>A use writes the time to two cells that the key's hash selects, and the older of the two times is the estimate.
+ * Other keys that share both cells can make a key appear more recently used than it was, but never less recently.
+ */
+final class RecentUses {
+    /** The idle time of a key that has not been used since the table was created. */
+    static final int NEVER = Integer.MAX_VALUE;
+
+    private static final long TICK_NANOS = 10_000_000L;
+
+    /** Threads write the cells without synchronization, because a lost write only makes one estimate less exact. */
+    private final int[] ticks;
+
+    private final LongSupplier nanoTime;
+    private final long startNanos;
+
+    /** @param cells the size of the table, which must be a power of two */
+    RecentUses(int cells, LongSupplier nanoTime) {
+        this.ticks = new int[cells];
+        this.nanoTime = nanoTime;
+        this.startNanos = nanoTime.getAsLong();
+    }
+
+    /** Returns the number of cells that fit into 1/128 of a heap, but at most into 16 MiB. */
+    static int cellsFor(long heapBytes) {
+        return Integer.highestOneBit((int) (Math.min(heapBytes / 128, 16 << 20) / Integer.BYTES));
+    }
+
+    /** Returns the hash by which all nodes identify a key. */
+    static int hash(byte[] key) {
+        CRC32C crc = new CRC32C();
+        crc.update(key, 0, key.length);
+        return (int) crc.getValue();
+    }
+
+    void touch(int hash) {
+        int now = now();
+        ticks[cell(hash, 0)] = now;
+        ticks[cell(hash, Integer.SIZE)] = now;
+    }
+
+    /** Returns the time since the last use of a key in hundredths of a second, or {@link #NEVER}. */
+    int idleTime(int hash) {
+        return Math.max(age(ticks[cell(hash, 0)]), age(ticks[cell(hash, Integer.SIZE)]));
+    }
+
+    private int age(int tick) {
+        int age = now() - tick;
+        return tick == 0 || age < 0 ? NEVER : age;
+    }
+
+    private int now() {
+        return (int) ((nanoTime.getAsLong() - startNanos) / TICK_NANOS + 1);
+    }
+
+    private int cell(int hash, int shift) {
+        long mixed = hash * 0x9E3779B97F4A7C15L;
+        mixed = (mixed ^ (mixed >>> 32)) * 0xBF58476D1CE4E5B9L;
+        return (int) ((mixed ^ (mixed >>> 29)) >>> shift) & (ticks.length - 1);
+    }
+}

@@ -1,0 +1,52 @@
+package io.elastickv.embedded.internal.servicestate;
+
+import io.elastickv.api.internal.EvictionMarks;
+import io.elastickv.api.internal.HiddenKeys;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+
+/**
+ * Keeps the {@link EvictionMarks} of a shard consistent with the marked keys. Marks exist only from cluster version 4
+ * on, so these rules do not change how a replica applies the commands of earlier versions. Only the apply thread may
+ * call the methods.
+ */
+final class MarkedKeys {
+    private static final byte[] PREFIX = ReservedKeys.systemPrefix(HiddenKeys.MARK);
+
+    private MarkedKeys() {}
+
+    /**
+     * Prepares the write of an entry, inside a batch. Returns false if the entry must not be stored, because the entry
+     * is the mark of a key that the current command has not written.
+     */
+    static boolean beforePut(ShardStore store, int slot, byte[] key, long version) {
+        if (HiddenKeys.spaceOf(key) != HiddenKeys.MARK) {
+            unmark(store, slot, key);
+            return true;
+        }
+        EntryInfo marked = store.describe(slot, EvictionMarks.markedKey(key));
+        return marked != null && marked.version() == version;
+    }
+
+    /** Removes the mark of a key, if the key has a mark. Must be called inside a batch. */
+    static void unmark(ShardStore store, int slot, byte[] key) {
+        if (hasMarks(store, slot) && EvictionMarks.isMarkable(key)) {
+            store.remove(slot, EvictionMarks.markOf(key));
+        }
+    }
+
+    /** Removes all marks of a slot. Must be called outside a batch. */
+    static void unmarkAll(ShardStore store, int slot) {
+        if (hasMarks(store, slot)) {
+            store.beginWrite(slot);
+            store.removeRange(slot, KeyInterval.withPrefix(PREFIX));
+            store.endWrite(slot);
+        }
+    }
+
+    private static boolean hasMarks(ShardStore store, int slot) {
+        return store.nextSlot(slot, PREFIX) == slot;
+    }
+}
