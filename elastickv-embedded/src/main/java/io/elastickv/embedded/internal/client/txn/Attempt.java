@@ -53,6 +53,7 @@ final class Attempt implements AutoCloseable {
     private boolean conflicted;
     private boolean sharingFailed;
     private long readNanos;
+    private long fetches;
 
     /**
      * Whether the reads may be outdated or inconsistent. If so, even a transaction without writes needs a commit,
@@ -193,6 +194,18 @@ final class Attempt implements AutoCloseable {
      * @throws CancellationException after a conflict
      */
     void read(List<Bytes> keys, boolean withValues, long callDeadlineNanos) {
+        addToSnapshot(keys, withValues, callDeadlineNanos);
+        draft.readKeys.addAll(keys);
+        checkNotConflicted();
+    }
+
+    /** Like {@link #read}, but the commit does not depend on the keys unless they are also read. */
+    void fetchMissing(List<Bytes> keys, boolean withValues, long callDeadlineNanos) {
+        addToSnapshot(keys, withValues, callDeadlineNanos);
+        checkNotConflicted();
+    }
+
+    private void addToSnapshot(List<Bytes> keys, boolean withValues, long callDeadlineNanos) {
         List<Bytes> missing = new ArrayList<>();
         for (Bytes key : keys) {
             if (!draft.reads.contains(key, withValues)) {
@@ -202,8 +215,17 @@ final class Attempt implements AutoCloseable {
         if (!conflicted && !missing.isEmpty() && !draft.reads.tryReadLocally(store, missing, wallMillis())) {
             conflicted = !fetch(missing, withValues ? ReadSet.ALL_VALUES : 0, callDeadlineNanos);
         }
-        draft.readKeys.addAll(keys);
-        checkNotConflicted();
+    }
+
+    /** Returns how often a read has had to wait for a shard. */
+    long fetches() {
+        return fetches;
+    }
+
+    /** Returns the means to batch the reads of one call, or null if the cluster cannot read a shard with one query. */
+    @Nullable
+    GuessedReads guessReads(long callDeadlineNanos) {
+        return store.isActive(ClusterVersion.THIRD) ? new GuessedReads(this, store, callDeadlineNanos) : null;
     }
 
     /**
@@ -242,9 +264,12 @@ final class Attempt implements AutoCloseable {
     private boolean fetch(List<Bytes> keys, int maxValueBytes, long callDeadlineNanos) {
         CallbackBatcher.beforeBlocking();
         long startNanos = store.nanoTime();
+        // The first query moves the snapshot to the present, and so confirms everything that was read locally.
+        boolean confirmsLocalReads = fetches++ == 0 && store.isActive(ClusterVersion.THIRD);
         boolean consistent = (locks == null || store.await(false, here -> lock(keys, key -> false)))
                 && store.until(callDeadlineNanos).await(false, here -> draft.reads.read(here, keys, maxValueBytes));
         readNanos += store.nanoTime() - startNanos;
+        unconfirmed &= !(consistent && confirmsLocalReads);
         return consistent;
     }
 
@@ -266,6 +291,7 @@ final class Attempt implements AutoCloseable {
             return;
         }
         CallbackBatcher.beforeBlocking();
+        fetches++;
         conflicted = (isLocking() && !lockRange(keys))
                 || !store.until(callDeadlineNanos)
                         .await(false, here -> draft.reads.readRange(here, keys, reverse, needed));

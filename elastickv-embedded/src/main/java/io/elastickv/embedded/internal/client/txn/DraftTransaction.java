@@ -38,6 +38,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,6 +72,9 @@ final class DraftTransaction
     private int minMarkedBytes = Integer.MAX_VALUE;
     private boolean ended;
 
+    /** Not null while {@link #withBatchedReads} is running. */
+    private @Nullable GuessedReads guesses;
+
     DraftTransaction(Attempt attempt, CallSize size, long deadlineNanos, boolean onlyCommittedData) {
         this.onlyCommittedData = onlyCommittedData;
         this.attempt = attempt;
@@ -102,8 +106,49 @@ final class DraftTransaction
     }
 
     private @Nullable StoredValue stored(Bytes key, boolean withValue) {
+        RecordedRead.OfKey guess = guesses == null ? null : guesses.guess(key, withValue);
+        if (guess != null) {
+            return guess.value;
+        }
         attempt.read(List.of(key), withValue, deadlineNanos);
-        return draft.reads.value(key);
+        StoredValue entry = draft.reads.value(key);
+        if (guesses != null) {
+            guesses.noteOrdinaryRead(key, entry);
+        }
+        return entry;
+    }
+
+    private boolean needsOrdinaryRead(Bytes key) {
+        return latestWrite(key) == null && (guesses == null || guesses.guess(key, true) == null);
+    }
+
+    private int storedLength(Bytes key) {
+        return guesses == null ? draft.reads.valueLength(key) : guesses.valueLength(key);
+    }
+
+    @Override
+    public <T> T withBatchedReads(Supplier<T> code) {
+        GuessedReads own = guesses == null && !hasWrites() ? attempt.guessReads(deadlineNanos) : null;
+        if (own == null) {
+            return code.get();
+        }
+        Runnable resetSize = size.mark();
+        guesses = own;
+        try {
+            return own.run(code, () -> {
+                discardWrites();
+                resetSize.run();
+            });
+        } finally {
+            guesses = null;
+        }
+    }
+
+    @Override
+    public void step() {
+        if (guesses != null) {
+            guesses.step();
+        }
     }
 
     /** Reads a key without checking limits. The key may be a system key. */
@@ -126,7 +171,7 @@ final class DraftTransaction
     @Override
     public Map<Bytes, Bytes> getAll(Collection<Bytes> keys) {
         keys.forEach(key -> use(key, 0));
-        attempt.read(keys.stream().filter(key -> latestWrite(key) == null).toList(), true, deadlineNanos);
+        attempt.read(keys.stream().filter(this::needsOrdinaryRead).toList(), true, deadlineNanos);
         Map<Bytes, Bytes> values = new LinkedHashMap<>();
         for (Bytes key : keys) {
             Bytes value = value(key);
@@ -193,7 +238,7 @@ final class DraftTransaction
         }
         return Optional.of(new KeyInfo(
                 entry.version(),
-                write == null || write.keepsStoredValue() ? draft.reads.valueLength(key) : entry.value().length,
+                write == null || write.keepsStoredValue() ? storedLength(key) : entry.value().length,
                 ApiMapping.toApiValue(entry).expiresAt(),
                 expiresAtMillis == 0
                         ? Optional.empty()

@@ -114,6 +114,11 @@ final class ReadSet {
         return read != null && read.isComplete() ? read.value : null;
     }
 
+    /** Completes a key of which only the metadata was fetched. The entry must have the version that was fetched. */
+    void addValue(Bytes key, StoredValue entry) {
+        Objects.requireNonNull(keys.get(key)).value = entry;
+    }
+
     /** Returns the length of the value of a key that was read and exists. */
     int valueLength(Bytes key) {
         RecordedRead.OfKey read = keys.get(key);
