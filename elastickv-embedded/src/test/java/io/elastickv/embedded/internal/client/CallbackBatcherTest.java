@@ -100,6 +100,47 @@ class CallbackBatcherTest {
     }
 
     @Test
+    void aBatchOfSlowSubscribersIsSpreadAlthoughItMakesProgress() {
+        ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+        CallbackBatcher batcher = CallbackBatcher.forSubscribers(tasks::add);
+        List<Integer> requestedThreads = new ArrayList<>();
+        Runnable slow = () -> {
+            batcher.help();
+            requestedThreads.add(tasks.size());
+        };
+        List.of(slow, slow, slow).forEach(batcher::add);
+        tasks.remove().run();
+        assertThat(requestedThreads).containsExactly(0, 1, 1);
+        tasks.remove().run();
+        assertThat(tasks).isEmpty();
+
+        requestedThreads.clear();
+        List.of(slow, slow).forEach(batcher::add);
+        tasks.remove().run();
+        assertThat(requestedThreads).as("the next batch is spread at once").containsExactly(1, 1);
+    }
+
+    @Test
+    void aSlowBatchGetsALimitedNumberOfThreads() {
+        ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+        CallbackBatcher batcher = new CallbackBatcher(tasks::add);
+        AtomicInteger threads = new AtomicInteger(1);
+        batcher.add(batcher::help);
+        batcher.add(batcher::help);
+        for (int i = 0; i < 500; i++) {
+            // Each callback lasts until every requested thread has started.
+            batcher.add(() -> {
+                if (!tasks.isEmpty()) {
+                    threads.incrementAndGet();
+                    tasks.remove().run();
+                }
+            });
+        }
+        tasks.remove().run();
+        assertThat(threads).hasValue(65);
+    }
+
+    @Test
     void callbacksThatFoundNoThreadRunWhenThereIsOne() {
         ArrayDeque<Runnable> tasks = new ArrayDeque<>();
         AtomicInteger refusals = new AtomicInteger(2);

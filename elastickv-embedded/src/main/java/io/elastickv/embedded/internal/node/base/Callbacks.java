@@ -28,7 +28,7 @@ public final class Callbacks {
         this.chosen = given == null ? null : new CallbackExecutor(config.name(), given, threads.callbacks());
         this.executor = chosen == null ? threads.callbacks() : chosen;
         this.completing = new CallbackBatcher(executor);
-        this.listening = new CallbackBatcher(executor);
+        this.listening = CallbackBatcher.forSubscribers(executor);
         this.functions = CallbackBatcher.forBlockingCallbacks(threads.callbacks());
         this.functionExecutor = functions::add;
         this.own = new CallbackBatcher(threads.callbacks());
@@ -45,8 +45,8 @@ public final class Callbacks {
     }
 
     /**
-     * Returns the executor that calls watch subscribers. The executor runs its tasks in batches. Tasks that complete
-     * futures never share a batch with subscribers, so a slow subscriber does not delay a future.
+     * Returns the executor that calls the subscribers of watches and topics. The executor runs its tasks in batches.
+     * Tasks that complete futures never share a batch with subscribers, so a slow subscriber does not delay a future.
      */
     public Executor listening() {
         return listening::add;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ClusterListener;
+import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
@@ -36,6 +38,41 @@ class EventDispatcherTest {
         refuses.set(false);
         dispatcher.fire(new ClusterEvent.NodeReachable("n2"));
         assertThat(listener.told).containsExactly("n2");
+    }
+
+    @Test
+    void aListenerThatIsBehindDelaysNoOtherListenerAndMissesOnlyTheOldestEvents() {
+        ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+        EventDispatcher dispatcher = new EventDispatcher(tasks::add);
+        Listener slow = new Listener();
+        Listener fast = new Listener();
+        dispatcher.add(slow);
+        dispatcher.add(fast);
+        for (int i = 0; i <= EventDispatcher.MAX_WAITING_EVENTS; i++) {
+            dispatcher.fire(new ClusterEvent.NodeReachable("n" + i));
+            tasks.removeLast().run();
+        }
+        assertThat(fast.told).hasSize(EventDispatcher.MAX_WAITING_EVENTS + 1);
+        assertThat(slow.told).isEmpty();
+        tasks.remove().run();
+        assertThat(slow.told).isEqualTo(fast.told.subList(1, fast.told.size()));
+    }
+
+    @Test
+    void aListenerThatThrowsACheckedExceptionGetsTheFollowingEvents() {
+        EventDispatcher dispatcher = new EventDispatcher(Runnable::run);
+        Listener listener = new Listener();
+        dispatcher.add(event -> {
+            listener.onEvent(event);
+            EventDispatcherTest.<RuntimeException>raise(new IOException("on purpose"));
+        });
+        dispatcher.fire(new ClusterEvent.NodeReachable("n1"), new ClusterEvent.NodeReachable("n2"));
+        assertThat(listener.told).containsExactly("n1", "n2");
+    }
+
+    @SuppressWarnings("unchecked")
+    private static <E extends Throwable> void raise(Throwable failure) throws E {
+        throw (E) failure;
     }
 
     @Test
