@@ -27,7 +27,7 @@ public final class Futures {
                 } else {
                     failure.accept(cause(thrown));
                 }
-            } catch (RuntimeException | Error e) {
+            } catch (Throwable e) {
                 LOG.error("A callback threw an exception while handling the result of an asynchronous operation", e);
             }
         });
@@ -41,14 +41,11 @@ public final class Futures {
         consume(future, value -> {}, failure -> LOG.debug("{} has failed", what, failure));
     }
 
-    /**
-     * Calls {@code start} and returns its future. If {@code start} throws a runtime exception, returns a failed future
-     * instead.
-     */
+    /** Calls {@code start} and returns its future. If {@code start} throws, returns a failed future instead. */
     public static <T> CompletableFuture<T> guarded(Supplier<CompletableFuture<T>> start) {
         try {
             return start.get();
-        } catch (RuntimeException e) {
+        } catch (Throwable e) { // The application's codecs can throw errors and checked exceptions.
             return CompletableFuture.failedFuture(e);
         }
     }

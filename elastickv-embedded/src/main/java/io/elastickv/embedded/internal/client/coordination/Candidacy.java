@@ -118,7 +118,7 @@ final class Candidacy implements Election {
         try {
             method.run();
             return true;
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) { // Listeners written in other JVM languages can throw checked exceptions.
             LOG.error("the listener of election {} threw an exception", wanted.name(), e);
             return false;
         } finally {

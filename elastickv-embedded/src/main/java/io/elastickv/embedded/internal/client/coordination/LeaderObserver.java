@@ -73,7 +73,7 @@ final class LeaderObserver implements Watch.Registration {
             if (!closed) {
                 listener.accept(leader);
             }
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) { // Listeners written in other JVM languages can throw checked exceptions.
             LOG.error("an observer of election {} threw an exception", name, e);
         }
         poll(token);

@@ -2,9 +2,9 @@ package io.elastickv.embedded.internal.client.map;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
-import io.elastickv.api.CodecException;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.client.ApiMapping;
+import io.elastickv.embedded.internal.client.Decoding;
 import io.elastickv.embedded.internal.client.RangeFormat;
 import io.elastickv.embedded.internal.client.watch.Decoder;
 import io.elastickv.embedded.internal.common.ReservedKeys;
@@ -93,14 +93,9 @@ public final class MapFormat<K, V> implements Decoder<K, V> {
     }
 
     private <T> T decode(Codec<T> codec, Bytes bytes, String what, Bytes storeKey) {
-        try {
-            return Objects.requireNonNull(codec.decode(bytes));
-        } catch (RuntimeException e) {
+        return Decoding.decode(codec, bytes, () -> {
             String key = ownPart(storeKey, SHOWN_KEY_BYTES).toUtf8().replaceAll("\\p{Cntrl}", "?");
-            Throwable cause = e.getCause() == null ? e : e.getCause();
-            throw new CodecException(
-                    "map " + name + ": " + what + " '" + key + "' cannot be read as " + codec.typeName() + " ("
-                            + bytes.length() + " bytes, " + cause.getClass().getSimpleName() + ")");
-        }
+            return "map " + name + ": " + what + " '" + key + "'";
+        });
     }
 }

@@ -105,7 +105,7 @@ final class WatchedCache<K, V> implements NearCache<K, V> {
         NearEntries<V>.Load load = entries.beginLoad(storeKey, aliasOf(key));
         try {
             return finish(load, storeKey, map.store().blocking().get(storeKey));
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             load.abandon();
             throw e;
         }

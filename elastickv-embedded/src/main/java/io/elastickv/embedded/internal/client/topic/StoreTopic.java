@@ -2,12 +2,12 @@ package io.elastickv.embedded.internal.client.topic;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
-import io.elastickv.api.CodecException;
 import io.elastickv.api.Topic;
 import io.elastickv.api.Watch;
 import io.elastickv.api.internal.Message;
 import io.elastickv.api.internal.MessageBus;
 import io.elastickv.embedded.internal.client.ApiMapping;
+import io.elastickv.embedded.internal.client.Decoding;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.common.ClusterVersion;
@@ -52,12 +52,7 @@ final class StoreTopic<T> implements Topic<T>, Message.Source<T> {
     }
 
     private T decode(Bytes payload) {
-        try {
-            return Objects.requireNonNull(codec.decode(payload));
-        } catch (RuntimeException e) {
-            throw new CodecException("topic " + name + ": a message cannot be read as " + codec.typeName() + " ("
-                    + payload.length() + " bytes, " + e.getClass().getSimpleName() + ")");
-        }
+        return Decoding.decode(codec, payload, () -> "topic " + name + ": a message");
     }
 
     @Override

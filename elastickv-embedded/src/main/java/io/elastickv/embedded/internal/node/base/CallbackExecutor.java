@@ -80,7 +80,7 @@ final class CallbackExecutor implements Executor {
     private void handOver(OneShotTask once) {
         try {
             chosen.execute(once);
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) { // Executors written in other JVM languages can throw checked exceptions.
             if (!warned.getAndSet(true)) {
                 LOG.warn(
                         "node {}: the callback executor refuses tasks, so they run on the node's own threads. Give"
