@@ -45,6 +45,7 @@ import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import java.util.Collection;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -236,13 +237,17 @@ public final class NodeServices {
     }
 
     /**
-     * Ends this node's transactions and releases its locks. Must be called while the router still sends requests.
+     * Stops this node's queue consumers, ends its transactions and releases its locks. Must be called while the router
+     * still sends requests.
      *
      * @param serving whether the node has been serving requests until now
      */
     public void close(boolean serving) {
         statistics.close();
+        CompletableFuture<Boolean> queuesClosed = queues.closeAsync();
         if (serving) {
+            // The handlers of listeners may still need transactions and locks.
+            queuesClosed.join();
             coordinators.close(store).join();
         }
         coordination.close();

@@ -14,6 +14,7 @@ import io.elastickv.api.LockHolder;
 import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.command.CoordinationAnswer;
 import io.elastickv.embedded.internal.command.CoordinationCommand;
 import io.elastickv.embedded.internal.command.CoordinationQuery;
@@ -106,12 +107,7 @@ public final class NodeCoordination {
 
     /** Returns a future that tells whether a step of closing has succeeded within its time limit. */
     private CompletableFuture<Boolean> inTime(CompletableFuture<?> step) {
-        CompletableFuture<Boolean> succeeded = step.handle((result, failure) -> failure == null);
-        if (!succeeded.isDone()) {
-            Runnable cancel = store.direct().after(CLOSE_NANOS, () -> succeeded.complete(false));
-            Futures.ignore(succeeded.thenRun(cancel), "cancelling a timer");
-        }
-        return succeeded;
+        return Timeouts.succeedsWithin(store, CLOSE_NANOS, step);
     }
 
     private record Sides(FencedLock readLock, FencedLock writeLock) implements FencedReadWriteLock {}

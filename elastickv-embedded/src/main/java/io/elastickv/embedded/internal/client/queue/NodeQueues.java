@@ -9,6 +9,7 @@ import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.ThirdVersion;
+import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.client.function.NodeFunctions;
 import io.elastickv.embedded.internal.client.hidden.StoreInternals;
 import io.elastickv.embedded.internal.client.queue.QueueRequest.Action;
@@ -19,9 +20,11 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -36,6 +39,18 @@ public final class NodeQueues {
     /** The estimated heap memory of a waiting enqueue, in addition to the message. */
     private static final int ENQUEUE_OVERHEAD_BYTES = 256;
 
+    /** How long a closing node waits for the running handlers, and then for the answers to its last requests. */
+    private static final long CLOSE_STEP_NANOS = 2_000_000_000L;
+
+    /** A listener or a receive operation, which must give up its messages when the node closes. */
+    interface Receiver {
+        /**
+         * Stops receiving, and starts to return the messages that have not reached the application. The future
+         * completes when the running handlers have ended, except for a handler that has called this method.
+         */
+        CompletableFuture<?> stop();
+    }
+
     /** Completes futures on the application's callback executor. */
     final Store store;
 
@@ -46,10 +61,15 @@ public final class NodeQueues {
     final Executor callbacks;
     final Executor decoding;
     final Executor handlers;
+    final Settlements settlements;
 
     private final NodeFunctions functions;
     private final Map<String, QueueCalls> callsByName = new ConcurrentHashMap<>();
     private final AtomicLong pendingBytes = new AtomicLong();
+
+    // Guarded by this.
+    private final Set<Receiver> receivers = new LinkedHashSet<>();
+    private boolean closing;
 
     /**
      * Creates the queues of a node, and registers the function that changes queues.
@@ -65,6 +85,7 @@ public final class NodeQueues {
         this.callbacks = store::callback;
         this.decoding = decoding;
         this.handlers = handlers;
+        this.settlements = new Settlements(direct);
         functions.registerTransaction(FUNCTION, (transaction, keys, argument) -> {
             QueueRequest request =
                     ByteReader.decode("a queue request", UnsafeBytes.array(argument), QueueRequest::read);
@@ -131,10 +152,58 @@ public final class NodeQueues {
         return pending.result();
     }
 
-    /** If the settlement fails, the message is delivered again after its visibility timeout. */
-    void settleInBackground(QueueKeys keys, Action action, Receipt receipt, long millis) {
+    /** Settles a message that no consumer has accepted, and repeats the request until the queue answers. */
+    void settleInBackground(QueueKeys keys, Action action, Receipt receipt) {
         Futures.ignore(
-                settle(keys, action, receipt, millis, false), "settling a message that no consumer has accepted");
+                settlements.repeat(keys, () -> settle(keys, action, receipt, 0, false)),
+                "settling a message that no consumer has accepted");
+    }
+
+    /** Makes {@link #closeAsync} stop the receiver. If the node is already closing, stops the receiver at once. */
+    void register(Receiver receiver) {
+        synchronized (this) {
+            if (!closing) {
+                receivers.add(receiver);
+                return;
+            }
+        }
+        Futures.ignore(receiver.stop(), "stopping a consumer of a closing node");
+    }
+
+    synchronized void unregister(Receiver receiver) {
+        receivers.remove(receiver);
+    }
+
+    /**
+     * Returns a future that completes when the settlements that this node has started for the chosen queues have ended.
+     * The future also waits for the calls in flight, and for the return of the messages that those calls have received
+     * for consumers that no longer wait.
+     */
+    CompletableFuture<Boolean> awaitSettled(Predicate<String> queues) {
+        return Futures.all(callsByName.entrySet().stream()
+                        .filter(entry -> queues.test(entry.getKey()))
+                        .map(entry -> entry.getValue().awaitCurrent()))
+                .thenCompose(ended -> settlements.awaitCurrent(queues));
+    }
+
+    /**
+     * Stops all listeners and receives, and returns the messages that have not reached the application. Must be called
+     * while the node can still reach the cluster. The future completes within four seconds and never fails.
+     *
+     * @return whether all handlers and requests have ended in time
+     */
+    public CompletableFuture<Boolean> closeAsync() {
+        List<Receiver> open;
+        synchronized (this) {
+            closing = true;
+            open = List.copyOf(receivers);
+        }
+        return inTime(CompletableFuture.allOf(open.stream().map(Receiver::stop).toArray(CompletableFuture<?>[]::new)))
+                .thenCompose(handled -> inTime(awaitSettled(name -> true)).thenApply(settled -> handled && settled));
+    }
+
+    private CompletableFuture<Boolean> inTime(CompletableFuture<?> step) {
+        return Timeouts.succeedsWithin(store, CLOSE_STEP_NANOS, step);
     }
 
     void receive(QueueKeys keys, Waiter waiter) {

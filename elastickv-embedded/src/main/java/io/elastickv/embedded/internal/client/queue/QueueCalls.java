@@ -16,10 +16,12 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,10 +57,12 @@ final class QueueCalls {
     private final Set<Waiter> unchecked = new LinkedHashSet<>();
 
     private long arrivals;
-    private boolean calling;
     private boolean mayHaveMessages;
     private boolean skipEnqueues;
     private boolean retired;
+
+    /** Completes when the call in flight has ended and its messages are handed over. Null if there is no call. */
+    private @Nullable CompletableFuture<Boolean> calling;
 
     /** The failure of the latest call, or null if that call succeeded. */
     private @Nullable Throwable lastFailure;
@@ -101,6 +105,12 @@ final class QueueCalls {
         return !retired && waiters.add(waiter) && unchecked.add(waiter);
     }
 
+    /** Returns a future that completes when the call in flight and the current settlements have ended in any way. */
+    synchronized CompletableFuture<Boolean> awaitCurrent() {
+        Stream<CompletableFuture<Boolean>> waiting = settlements.stream().map(PendingOperation::result);
+        return Futures.all(Stream.concat(Stream.ofNullable(calling), waiting)).handle((answers, failure) -> true);
+    }
+
     /** Starts the timeout of a waiter that has been added. */
     void watch(Waiter waiter) {
         Runnable cancelTimer = store.after(Math.max(0, waiter.deadlineNanos - store.nanoTime()), () -> timeOut(waiter));
@@ -139,11 +149,11 @@ final class QueueCalls {
         CombinedCall call;
         boolean idle;
         synchronized (this) {
-            if (calling || retired || arrivals < awaitedArrivals) {
+            if (calling != null || retired || arrivals < awaitedArrivals) {
                 return;
             }
             call = nextCall(late);
-            calling = call != null;
+            calling = call == null ? null : new CompletableFuture<>();
             idle = call == null && waiters.isEmpty();
             retired = idle;
             if (idle) {
@@ -189,7 +199,10 @@ final class QueueCalls {
                                 latestNanos,
                                 enqueue -> enqueue.message().length()),
                 take(settlements, latestNanos, settlement -> 0),
-                waiters.stream().limit(StoredQueue.MAX_DELIVERIES_PER_CALL).toList(),
+                waiters.stream()
+                        .filter(waiter -> !waiter.result.isDone())
+                        .limit(StoredQueue.MAX_DELIVERIES_PER_CALL)
+                        .toList(),
                 arrivals,
                 nowNanos,
                 deadlineNanos);
@@ -247,13 +260,14 @@ final class QueueCalls {
                         call.beganNanos() + TimeUnit.MILLISECONDS.toNanos(visibilityMillis))),
                 messages -> {
                     for (int i = 0; i < answer.deliveries().size(); i++) {
+                        call.waiters().get(i).callBeganNanos = call.beganNanos();
                         handOver(call.waiters().get(i), answer.deliveries().get(i), messages);
                     }
                     continueWaiting(call, answer.empty());
                     endCall(call, !call.wakesThreads(answer));
                 },
                 failure -> {
-                    receipts.forEach(receipt -> node.settleInBackground(keys, Action.RETURN, receipt, 0));
+                    receipts.forEach(receipt -> node.settleInBackground(keys, Action.RETURN, receipt));
                     pauseWaiters(failure);
                     endCall(call, false);
                 });
@@ -267,11 +281,11 @@ final class QueueCalls {
                 deliveries.add(new Delivery(receipt, message));
             } else {
                 // The message has been deleted since the call. Remove its timer, in case the timer still exists.
-                node.settleInBackground(keys, Action.ACKNOWLEDGE, receipt, 0);
+                node.settleInBackground(keys, Action.ACKNOWLEDGE, receipt);
             }
         }
         if (!deliveries.isEmpty() && !waiter.result.complete(deliveries)) {
-            deliveries.forEach(delivery -> node.settleInBackground(keys, Action.RETURN, delivery.receipt(), 0));
+            deliveries.forEach(delivery -> node.settleInBackground(keys, Action.RETURN, delivery.receipt()));
         }
     }
 
@@ -380,10 +394,13 @@ final class QueueCalls {
                 node.store.callback(() -> endGathering(awaited));
             }
         }
+        CompletableFuture<Boolean> ended;
         synchronized (this) {
-            calling = false;
+            ended = Objects.requireNonNull(calling);
+            calling = null;
         }
         advance();
+        ended.complete(true);
     }
 
     private void endGathering(long awaited) {

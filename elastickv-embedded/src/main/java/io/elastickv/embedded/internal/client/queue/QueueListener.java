@@ -4,38 +4,118 @@ import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.QueueMessage;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.queue.QueueRequest.Action;
 import io.elastickv.embedded.internal.common.Futures;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Implements {@link DistributedQueue#listen}. A listener with a concurrency of n runs n workers, each of which
  * repeatedly receives one message and passes it to the application's handler. A worker occupies a thread only while the
- * handler runs. Thread-safe.
+ * codec or the handler runs. Thread-safe.
  */
-final class QueueListener<T> implements DistributedQueue.Listener {
+final class QueueListener<T> implements DistributedQueue.Listener, NodeQueues.Receiver {
     private static final Logger LOG = LoggerFactory.getLogger(QueueListener.class);
     private static final long PAUSE_AFTER_FAILURE_NANOS = 1_000_000_000L;
 
     private final StoreQueue<T> queue;
     private final Store store;
     private final Consumer<QueueMessage<T>> handler;
-    private final Set<Thread> handlerThreads = ConcurrentHashMap.newKeySet();
 
-    /** Completes when the listener is closed and all its handlers and settlements have ended. */
-    private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+    /** Completes when a call of {@link #close} has stopped waiting, so that later calls do not wait again. */
+    private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
     // Guarded by this.
-    private final Set<CompletableFuture<?>> receives = new LinkedHashSet<>();
-    private int unfinished;
-    private boolean closed;
+    private final Set<Turn> turns = new LinkedHashSet<>();
+    private boolean stopped;
+
+    /** One worker's work on one message, from the start of the receive to the end of the handler. */
+    private final class Turn {
+        final Waiter waiter = new Waiter(queue.demand(1), store.nanoTime() + StoreQueue.FOREVER.toNanos(), true);
+
+        /** Completes when the turn has no message any more, or has started the last request for its message. */
+        final CompletableFuture<Boolean> over = new CompletableFuture<>();
+
+        volatile @Nullable HeldMessage<T> held;
+        volatile @Nullable Thread handlerThread;
+
+        void received(List<Delivery> deliveries) {
+            HeldMessage<T> message = new HeldMessage<>(queue, waiter, deliveries.get(0));
+            held = message;
+            if (isStopped()) {
+                message.giveBack();
+                end();
+                return;
+            }
+            message.keepHidden();
+            try {
+                queue.node.handlers.execute(() -> run(message));
+            } catch (RuntimeException | Error noThread) {
+                message.giveBack();
+                failed(noThread);
+            }
+        }
+
+        private void run(HeldMessage<T> message) {
+            try {
+                if (message.begin()) {
+                    handle(message);
+                }
+            } finally {
+                end();
+                // The worker does not wait for the settlement, so that the next receive can share its call.
+                receiveNext();
+            }
+        }
+
+        private void handle(HeldMessage<T> message) {
+            Throwable failure = null;
+            handlerThread = Thread.currentThread();
+            try {
+                handler.accept(message.message);
+            } catch (Throwable e) { // Handlers written in other JVM languages can throw checked exceptions.
+                failure = e;
+            }
+            handlerThread = null;
+            message.handled(failure);
+            if (failure != null) {
+                LOG.warn(
+                        "The handler threw an exception for delivery {} of {}",
+                        message.message.deliveries(),
+                        message.message,
+                        failure);
+            }
+        }
+
+        void failed(Throwable failure) {
+            end();
+            if (!isStopped() && !store.hasEnded()) {
+                LOG.warn("A listener could not receive from {}, and will try again", queue, failure);
+                store.after(PAUSE_AFTER_FAILURE_NANOS, QueueListener.this::receiveNext);
+            }
+        }
+
+        /** Returns the message and ends the turn, if the turn has a message that has not reached the handler. */
+        void abort() {
+            HeldMessage<T> message = held;
+            if (message != null && message.giveBack()) {
+                end();
+            }
+        }
+
+        private void end() {
+            synchronized (QueueListener.this) {
+                turns.remove(this);
+            }
+            over.complete(true);
+            leaveNodeIfDone();
+        }
+    }
 
     private QueueListener(StoreQueue<T> queue, Consumer<QueueMessage<T>> handler) {
         this.queue = queue;
@@ -45,6 +125,7 @@ final class QueueListener<T> implements DistributedQueue.Listener {
 
     static <T> QueueListener<T> start(StoreQueue<T> queue, int concurrency, Consumer<QueueMessage<T>> handler) {
         QueueListener<T> listener = new QueueListener<>(queue, handler);
+        queue.node.register(listener);
         for (int i = 0; i < concurrency; i++) {
             listener.receiveNext();
         }
@@ -52,92 +133,66 @@ final class QueueListener<T> implements DistributedQueue.Listener {
     }
 
     private void receiveNext() {
-        Receive<T, List<QueueMessage<T>>> receive =
-                queue.newReceive(1, StoreQueue.FOREVER, queue.node.handlers, all -> all);
+        Turn turn = new Turn();
         synchronized (this) {
-            if (closed || store.hasEnded()) {
+            if (stopped || store.hasEnded()) {
                 return;
             }
-            receives.add(receive.result);
-            unfinished++;
+            turns.add(turn);
         }
-        Futures.consume(receive.result, messages -> received(receive.result, messages), failure -> {
-            forget(receive.result);
-            finished();
-            if (!receive.result.isCancelled() && !store.hasEnded()) {
-                LOG.warn("A listener could not receive from {}, and will try again", queue, failure);
-                store.after(PAUSE_AFTER_FAILURE_NANOS, this::receiveNext);
-            }
-        });
-        CompletableFuture<?> unused = receive.start();
+        Futures.consume(turn.waiter.result, turn::received, turn::failed);
+        queue.node.receive(queue.keys, turn.waiter);
     }
 
-    @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
-    private synchronized void forget(CompletableFuture<?> receive) {
-        receives.remove(receive);
+    private synchronized boolean isStopped() {
+        return stopped;
     }
 
-    private void received(CompletableFuture<?> receive, List<QueueMessage<T>> messages) {
-        forget(receive);
-        Futures.consume(
-                Futures.all(messages.stream().map(message -> handle((StoreMessage<T>) message))),
-                settled -> finished(),
-                failure -> {
-                    if (!store.hasEnded()) {
-                        LOG.warn(
-                                "A listener could not acknowledge or reject a message of {}, so the message may be"
-                                        + " delivered again: {}",
-                                queue,
-                                failure.toString());
-                    }
-                    finished();
-                });
-        // The worker does not wait for the settlement, so that the settlement and the next receive can share a call.
-        receiveNext();
-    }
-
-    private CompletableFuture<Boolean> handle(StoreMessage<T> message) {
-        handlerThreads.add(Thread.currentThread());
-        try {
-            handler.accept(message);
-        } catch (Throwable e) { // Handlers written in other JVM languages can throw checked exceptions.
-            LOG.warn("The handler threw an exception for delivery {} of {}", message.deliveries(), message, e);
-            return message.retryLater();
-        } finally {
-            handlerThreads.remove(Thread.currentThread());
-        }
-        return message.settle(Action.ACKNOWLEDGE, 0);
-    }
-
-    private void finished() {
-        boolean last;
+    private void leaveNodeIfDone() {
         synchronized (this) {
-            last = --unfinished == 0 && closed;
+            if (!stopped || !turns.isEmpty()) {
+                return;
+            }
         }
-        if (last) {
-            stopped.complete(true);
+        queue.node.unregister(this);
+    }
+
+    @Override
+    public CompletableFuture<?> stop() {
+        List<Turn> current;
+        synchronized (this) {
+            stopped = true;
+            current = List.copyOf(turns);
         }
+        // End all waits first, so that no worker of this listener receives a message that another worker returns.
+        current.forEach(turn -> turn.waiter.result.cancel(false));
+        current.forEach(Turn::abort);
+        leaveNodeIfDone();
+        return Futures.all(current.stream()
+                .filter(turn -> !Thread.currentThread().equals(turn.handlerThread))
+                .map(turn -> turn.over));
+    }
+
+    private synchronized boolean isCalledByHandler() {
+        return turns.stream().anyMatch(turn -> Thread.currentThread().equals(turn.handlerThread));
     }
 
     @Override
     public void close() {
-        List<CompletableFuture<?>> waiting;
-        synchronized (this) {
-            if (closed) {
-                return;
-            }
-            closed = true;
-            unfinished++;
-            waiting = List.copyOf(receives);
+        CompletableFuture<?> handlers = stop();
+        if (isCalledByHandler()) {
+            return; // Two handlers that close the listener would wait for each other.
         }
-        waiting.forEach(receive -> receive.cancel(false));
-        finished();
-        if (stopped.isDone() || handlerThreads.contains(Thread.currentThread())) {
+        Futures.consume(
+                handlers.thenCompose(ended -> queue.node.awaitSettled(queue.keys.name::equals)),
+                closed::complete,
+                failure -> closed.complete(false));
+        if (closed.isDone()) {
             return;
         }
-        Runnable cancelTimer = store.after(store.timeout().toNanos(), () -> stopped.complete(false));
+        Runnable cancelTimer = store.after(store.timeout().toNanos(), () -> closed.complete(false));
         try {
-            store.await(false, here -> stopped);
+            store.await(false, here -> closed.copy());
         } catch (UnavailableException e) {
             LOG.debug("the thread was interrupted while it waited for the handlers of {}", queue, e);
         } finally {

@@ -3,7 +3,6 @@ package io.elastickv.embedded.internal.client.queue;
 import io.elastickv.api.CodecException;
 import io.elastickv.api.QueueMessage;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.queue.QueueRequest.Action;
 import io.elastickv.embedded.internal.client.queue.QueueRequest.Demand;
 import io.elastickv.embedded.internal.common.Futures;
 import java.util.ArrayList;
@@ -12,8 +11,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One receive operation, which waits for messages, decodes them and passes them to the application. If the application
@@ -21,9 +18,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param <R> the form in which the application gets the messages
  */
-final class Receive<T, R> {
-    private static final Logger LOG = LoggerFactory.getLogger(Receive.class);
-
+final class Receive<T, R> implements NodeQueues.Receiver {
     /** Completing or cancelling this future from outside ends the operation. */
     final CompletableFuture<R> result = new CompletableFuture<>();
 
@@ -32,7 +27,13 @@ final class Receive<T, R> {
     private final long deadlineNanos;
     private final Executor executor;
     private final Function<List<QueueMessage<T>>, R> toResult;
-    private volatile @Nullable Waiter waiter;
+
+    // Guarded by this.
+    private @Nullable Waiter waiter;
+    private boolean ended;
+
+    /** The messages that have been received, but not yet passed to the application, rejected or returned. */
+    private final List<StoreMessage<T>> held = new ArrayList<>();
 
     /** @param executor decodes the messages and completes the result */
     Receive(
@@ -46,68 +47,122 @@ final class Receive<T, R> {
         this.deadlineNanos = deadlineNanos;
         this.executor = executor;
         this.toResult = toResult;
-        Futures.consume(result, messages -> stopWaiting(), failure -> stopWaiting());
+        Futures.consume(result, messages -> end(), failure -> end());
     }
 
     /** Starts waiting, and returns {@link #result}. */
     CompletableFuture<R> start() {
+        queue.node.register(this);
         startWaiting();
         return result;
     }
 
     private void startWaiting() {
         Waiter next = new Waiter(demand, deadlineNanos, !executor.equals(queue.node.callbacks));
-        waiter = next;
-        if (result.isDone()) {
-            return;
+        synchronized (this) {
+            if (ended) {
+                return;
+            }
+            waiter = next;
         }
-        Futures.consume(next.result, deliveries -> executor.execute(() -> deliver(deliveries)), failure -> {
-            if (!result.isDone()) {
-                executor.execute(() -> result.completeExceptionally(failure));
+        Futures.consume(next.result, this::received, failure -> {
+            if (!next.result.isCancelled()) {
+                fail(failure);
             }
         });
         queue.node.receive(queue.keys, next);
     }
 
-    private void stopWaiting() {
-        Waiter current = waiter;
+    private void fail(Throwable failure) {
+        executor.execute(() -> result.completeExceptionally(failure));
+    }
+
+    private void received(List<Delivery> deliveries) {
+        List<StoreMessage<T>> messages = deliveries.stream()
+                .map(delivery -> new StoreMessage<>(queue, delivery))
+                .toList();
+        boolean wanted;
+        synchronized (this) {
+            wanted = !ended;
+            if (wanted) {
+                held.addAll(messages);
+            }
+        }
+        if (wanted) {
+            executor.execute(() -> deliver(messages));
+        } else {
+            messages.forEach(StoreMessage::giveBack);
+        }
+    }
+
+    /** Ends the wait and returns the held messages, without waiting for the executor or for a codec that is running. */
+    private void end() {
+        Waiter current;
+        List<StoreMessage<T>> unwanted;
+        synchronized (this) {
+            ended = true;
+            current = waiter;
+            unwanted = takeHeld();
+        }
         if (current != null && !current.result.isDone()) {
             current.result.cancel(false);
         }
+        unwanted.forEach(StoreMessage::giveBack);
+        queue.node.unregister(this);
     }
 
-    private void deliver(List<Delivery> deliveries) {
-        List<StoreMessage<T>> messages = new ArrayList<>();
-        for (Delivery delivery : deliveries) {
-            StoreMessage<T> message = new StoreMessage<>(queue, delivery);
-            if (isDecodable(message)) {
-                messages.add(message);
-            }
+    @Override
+    public CompletableFuture<?> stop() {
+        boolean pending;
+        synchronized (this) {
+            pending = !ended;
+            ended = true;
         }
+        end();
+        if (pending) {
+            fail(NodeQueues.closed());
+        }
+        return CompletableFuture.completedFuture(true);
+    }
+
+    private synchronized List<StoreMessage<T>> takeHeld() {
+        List<StoreMessage<T>> taken = List.copyOf(held);
+        held.clear();
+        return taken;
+    }
+
+    private synchronized boolean take(StoreMessage<T> message) {
+        return held.remove(message);
+    }
+
+    private void deliver(List<StoreMessage<T>> received) {
+        received.forEach(this::decodeOrReject);
         // If no message could be decoded, try the following messages, but end at most one request timeout late.
         Store store = queue.node.store;
-        if (messages.isEmpty()
-                && !deliveries.isEmpty()
-                && store.nanoTime() - deadlineNanos < store.timeout().toNanos()) {
+        boolean mayRepeat = !received.isEmpty()
+                && store.nanoTime() - deadlineNanos < store.timeout().toNanos();
+        List<StoreMessage<T>> messages;
+        synchronized (this) {
+            if (ended) {
+                return;
+            }
+            messages = takeHeld();
+            ended = !messages.isEmpty() || !mayRepeat;
+        }
+        if (messages.isEmpty() && mayRepeat) {
             startWaiting();
         } else if (!result.complete(toResult.apply(List.copyOf(messages)))) {
-            messages.forEach(message -> Futures.ignore(message.settle(Action.RETURN, 0), "returning a message"));
+            messages.forEach(StoreMessage::giveBack);
         }
     }
 
-    /** Decodes a message, and rejects the message if that fails. */
-    private boolean isDecodable(StoreMessage<T> message) {
+    private void decodeOrReject(StoreMessage<T> message) {
         try {
             message.value();
-            return true;
         } catch (CodecException e) {
-            LOG.warn(
-                    "{}. Delivery {} of the message is rejected. At the delivery limit, the message becomes a dead"
-                            + " letter.",
-                    e.getMessage(),
-                    message.deliveries());
-            Futures.ignore(message.retryLater(), "rejecting a message that cannot be decoded");
-            return false;
+            if (take(message)) {
+                message.rejectUnreadable(e);
+            }
         }
     }
 }

@@ -21,6 +21,9 @@ final class Waiter {
     /** Whether the timeout has passed, and the consumer only waits for its first check of the queue. */
     boolean overdue;
 
+    /** When the call began that has delivered the messages. Set before {@link #result} completes with messages. */
+    volatile long callBeganNanos;
+
     Waiter(Demand demand, long deadlineNanos, boolean blocking) {
         this.demand = demand;
         this.deadlineNanos = deadlineNanos;
