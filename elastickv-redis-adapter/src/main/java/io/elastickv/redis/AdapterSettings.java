@@ -3,11 +3,15 @@ package io.elastickv.redis;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Limits;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.ConfiguredPaths;
 import io.elastickv.api.internal.KeyspaceEvents;
 import io.elastickv.api.internal.Placeholders;
+import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.redis.internal.acl.Rules;
 import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.acl.Users;
+import io.elastickv.redis.internal.command.ServerMode;
+import io.elastickv.redis.internal.memory.ReplyMemory;
 import io.elastickv.redis.internal.resp.RequestParser;
 import io.elastickv.redis.internal.script.ScriptLimits;
 import io.elastickv.redis.internal.server.RedisServer;
@@ -29,12 +33,22 @@ import org.jspecify.annotations.Nullable;
 final class AdapterSettings {
 
     private static final int MAX_STRING_BYTES = Limits.MAX_VALUE_BYTES + 64 * 1024;
-    private static final int MAX_ARGUMENTS = 1024 * 1024;
-    private static final long MAX_REQUEST_BYTES = 64L * 1024 * 1024;
+    private static final long MIB = 1 << 20;
+
+    /** A running command needs up to 512 bytes for each key. */
+    private static final int MAX_ARGUMENTS = (int) Math.min(RequestParser.MAX_ARGUMENTS, HeapLimits.FREE_BYTES / 512);
+
+    /** Every heap allows one string of the maximum length. */
+    private static final long MAX_REQUEST_BYTES = Math.min(64 * MIB, Math.max(17 * MIB, HeapLimits.FREE_BYTES / 4));
+
+    private static final int MAX_CLIENTS = 10_000;
+    private static final int CONNECTION_BYTES = 8 * 1024;
+    private static final int TLS_CONNECTION_BYTES = 32 * 1024;
     private static final Duration READ_PATIENCE = Duration.ofMinutes(5);
 
     private String host = "127.0.0.1";
     private int port = 6379;
+    private ServerMode mode = ServerMode.HYBRID;
     private @Nullable String advertisedHost;
     private int advertisedPort;
     private @Nullable Bytes password;
@@ -46,13 +60,13 @@ final class AdapterSettings {
     private Duration timeout = Duration.ofSeconds(5);
     private @Nullable Duration scriptTimeLimit;
     private long scriptMemoryLimit = ScriptLimits.defaultMemoryBytes();
-    private int maxClients = 10_000;
+    private @Nullable Integer maxClients;
     private int threads = Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors() / 2));
     private int maxPipeline = 512;
     private boolean orderAcrossKeys = true;
     private @Nullable KeyspaceEvents keyspaceEvents;
-    private long maxUnreadBytes =
-            Math.max(MAX_REQUEST_BYTES / 2, Runtime.getRuntime().maxMemory() / 16);
+    private long maxUnreadBytes = Math.min(
+            ReplyMemory.HEAP.maxBytes(), Math.max(32 * MIB, Runtime.getRuntime().maxMemory() / 16));
     private InstantSource clock = InstantSource.system();
 
     void bind(String bindHost, int bindPort) {
@@ -62,15 +76,19 @@ final class AdapterSettings {
         if (bindPort < 0 || bindPort > 65535) {
             throw new IllegalArgumentException("port = " + bindPort + ": must be from 0 to 65535");
         }
-        host = bindHost;
+        host = Placeholders.requireResolved("host", bindHost);
         port = bindPort;
+    }
+
+    void mode(RedisAdapter.Mode value) {
+        mode = ServerMode.valueOf(Objects.requireNonNull(value, "mode").name());
     }
 
     void advertisedHost(String value) {
         if (Objects.requireNonNull(value, "advertisedHost").isBlank()) {
             throw new IllegalArgumentException("advertisedHost = \"" + value + "\": must not be empty");
         }
-        advertisedHost = value;
+        advertisedHost = Placeholders.requireResolved("advertisedHost", value);
     }
 
     void advertisedPort(int value) {
@@ -141,7 +159,7 @@ final class AdapterSettings {
     }
 
     void aclFile(Path value) {
-        aclFile = Objects.requireNonNull(value, "aclFile");
+        aclFile = ConfiguredPaths.resolve("aclFile", Objects.requireNonNull(value, "aclFile"));
     }
 
     void tls(Supplier<SSLContext> contexts) {
@@ -180,6 +198,7 @@ final class AdapterSettings {
         return new RedisServer.Config(
                 host,
                 port,
+                mode,
                 advertisedHost,
                 advertisedPort,
                 password,
@@ -187,16 +206,21 @@ final class AdapterSettings {
                 tls == null ? null : new TlsSettings(tls, requireClientCertificates, tlsHandshakeTimeout),
                 timeout,
                 scriptLimits(),
-                maxClients,
+                maxClients != null ? maxClients : defaultMaxClients(),
                 threads,
                 maxPipeline,
                 orderAcrossKeys,
                 maxUnreadBytes,
-                // The garbage collector may need twice the size of a large array, so half of the heap is too much.
-                Math.max(maxUnreadBytes, Runtime.getRuntime().maxMemory() / 3),
+                Math.max(maxUnreadBytes, ReplyMemory.HEAP.maxBytes()),
                 READ_PATIENCE,
                 new RequestParser.Limits(MAX_STRING_BYTES, MAX_ARGUMENTS, MAX_REQUEST_BYTES),
                 clock);
+    }
+
+    /** Returns the number of connections that fit into a quarter of the heap. */
+    private int defaultMaxClients() {
+        long each = tls == null ? CONNECTION_BYTES : TLS_CONNECTION_BYTES;
+        return (int) Math.min(MAX_CLIENTS, Runtime.getRuntime().maxMemory() / 4 / each);
     }
 
     private ScriptLimits scriptLimits() {

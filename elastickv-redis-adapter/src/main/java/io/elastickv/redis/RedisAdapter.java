@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 
 /**
- * Serves a node's store to Redis clients over RESP2 and RESP3. Both standalone clients and Redis Cluster clients work.
- * Every adapter accepts every command, no matter which node leads the key's shard.
+ * Serves a node's store to Redis clients over RESP2 and RESP3. The {@link Mode} decides whether clients see one Redis
+ * server or a Redis Cluster. Every adapter accepts every command, no matter which node leads the key's shard.
  *
  * <pre>{@code
  * try (RedisAdapter redis = RedisAdapter.builder(node).bind("127.0.0.1", 6379).password(password).start()) {
@@ -24,12 +24,33 @@ import javax.net.ssl.SSLContext;
  *
  * <p>Each adapter must know the addresses of the cluster's other adapters. An adapter therefore publishes its address
  * as an attribute of its node, which the other nodes can read. The attribute is {@code redis.address} without TLS, and
- * {@code redis.tls-address} with TLS.
+ * {@code redis.tls-address} with TLS. In {@link Mode#STANDALONE}, the attribute is {@code redis.standalone-address}.
  *
  * <p>Closing an adapter closes the client connections, but leaves the Elastickv node running. Close the adapter before
  * the node. This class is thread-safe.
  */
 public final class RedisAdapter implements AutoCloseable {
+
+    /** How an adapter presents the cluster to Redis clients. Every mode accepts commands on any keys. */
+    public enum Mode {
+        /**
+         * Each adapter looks like a single Redis server that has all keys. This mode is recommended, because no client
+         * then restricts commands to the keys of one slot. Cluster clients cannot connect.
+         */
+        STANDALONE,
+
+        /**
+         * The adapters look like the nodes of a Redis Cluster. {@code KEYS}, {@code SCAN} and {@code DBSIZE} cover only
+         * the slots that the node leads, so a cluster client, which asks all nodes, sees each key once.
+         */
+        CLUSTER,
+
+        /**
+         * The adapters look like the nodes of a Redis Cluster, but {@code KEYS}, {@code SCAN} and {@code DBSIZE} cover
+         * all keys on every node. A cluster client that asks all nodes therefore sees each key several times.
+         */
+        HYBRID
+    }
 
     private final RedisServer server;
 
@@ -82,6 +103,20 @@ public final class RedisAdapter implements AutoCloseable {
          */
         public Builder bind(String bindHost, int bindPort) {
             settings.bind(bindHost, bindPort);
+            return this;
+        }
+
+        /**
+         * Sets how the adapter presents the cluster to clients. The default is {@link Mode#HYBRID}, and
+         * {@link Mode#STANDALONE} is recommended. Use the same mode on all nodes. To serve both plain clients and
+         * cluster clients, start one adapter in {@code STANDALONE} mode and one in {@link Mode#CLUSTER} mode on each
+         * node.
+         *
+         * @param value the mode
+         * @return this builder
+         */
+        public Builder mode(Mode value) {
+            settings.mode(value);
             return this;
         }
 
@@ -242,7 +277,8 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
-         * Sets the maximum number of connected clients. Additional clients receive an error. The default is 10,000.
+         * Sets the maximum number of connected clients. Additional clients receive an error. The default is 10,000, or
+         * as many connections as fit into a quarter of the maximum heap size if that number is lower.
          *
          * @param value the maximum number of clients
          * @return this builder
@@ -297,7 +333,7 @@ public final class RedisAdapter implements AutoCloseable {
         /**
          * Sets how many bytes of commands and replies the adapter buffers for each client. At the limit, the adapter
          * stops reading the client's commands until the client reads replies. The default is one sixteenth of the
-         * maximum heap size, but at least 32 MiB.
+         * maximum heap size, but at least 32 MiB and at most a third of the heap.
          *
          * <p>Many clients send a whole pipeline of commands before they read any reply. If the replies exceed the
          * buffer limit, such a client gets stuck: the adapter has stopped reading, and the client is still trying to
@@ -305,9 +341,6 @@ public final class RedisAdapter implements AutoCloseable {
          *
          * <p>The unread replies of all clients together may occupy a third of the maximum heap size, or this buffer
          * limit if it is larger. Beyond that total, the adapter disconnects the slowest clients.
-         *
-         * <p>The buffer limit does not cover values that the adapter is still fetching from the store. For each client,
-         * up to {@link #maxPipeline} commands can be fetching values at the same time.
          *
          * @param value the limit in bytes
          * @return this builder

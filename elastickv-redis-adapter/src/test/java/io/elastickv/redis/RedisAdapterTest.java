@@ -9,6 +9,7 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.redis.fake.FakeCluster;
 import io.elastickv.redis.internal.acl.Users;
+import io.elastickv.redis.internal.command.ServerMode;
 import io.elastickv.redis.internal.resp.RequestParser;
 import io.elastickv.redis.internal.script.ScriptLimits;
 import io.elastickv.redis.internal.server.RedisServer;
@@ -329,6 +330,7 @@ class RedisAdapterTest {
         return new RedisServer.Config(
                 "127.0.0.1",
                 0,
+                ServerMode.HYBRID,
                 null,
                 0,
                 null,

@@ -180,7 +180,7 @@ class RedisKeyspaceTest {
     @Test
     void unsupportedCommandsNameTheirFeature() throws IOException {
         assertThat(run("GEOADD k 1 1 m")).startsWith("-ERR geospatial commands are not supported");
-        assertThat(run("PFADD k m")).startsWith("-ERR HyperLogLog commands are not supported");
+        assertThat(run("SLOWLOG GET")).startsWith("-ERR SLOWLOG and LATENCY are not supported");
         assertThat(run("BGSAVE")).startsWith("-ERR RDB and AOF files are not supported");
     }
 }

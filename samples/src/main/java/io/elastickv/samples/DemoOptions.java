@@ -8,14 +8,17 @@ import io.elastickv.redis.RedisAdapter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
+import picocli.CommandLine.TypeConversionException;
 
 /** The demo's command-line options, which this class converts to node settings. */
 final class DemoOptions {
@@ -122,6 +125,15 @@ final class DemoOptions {
             description = "The password that Redis clients must send with AUTH. Default: the environment variable "
                     + "ELASTICKV_PASSWORD, or no password")
     private @Nullable String password;
+
+    @Option(
+            names = "--redis-mode",
+            paramLabel = "MODE",
+            converter = ModeConverter.class,
+            description =
+                    "What Redis clients see: standalone (one server, recommended), cluster (each node lists its own"
+                            + " keys) or hybrid (a cluster in which each node lists all keys). Default: hybrid")
+    private RedisAdapter.Mode redisMode = RedisAdapter.Mode.HYBRID;
 
     @Option(
             names = "--redis-threads",
@@ -268,8 +280,9 @@ final class DemoOptions {
         return password != null ? password : System.getenv("ELASTICKV_PASSWORD");
     }
 
-    /** Applies the password, ACL, TLS, thread and script options to a Redis adapter's builder. */
+    /** Applies the mode, password, ACL, TLS, thread and script options to a Redis adapter's builder. */
     RedisAdapter.Builder configure(RedisAdapter.Builder builder) {
+        builder.mode(redisMode);
         Optional.ofNullable(redisThreads).ifPresent(builder::threads);
         Optional.ofNullable(password()).ifPresent(builder::password);
         Optional.ofNullable(aclFile).ifPresent(builder::aclFile);
@@ -277,6 +290,17 @@ final class DemoOptions {
         Optional.ofNullable(scriptMillis).map(Duration::ofMillis).ifPresent(builder::scriptTimeLimit);
         Optional.ofNullable(scriptBytes).ifPresent(builder::scriptMemoryLimit);
         return builder;
+    }
+
+    /** Parses the value of {@code --redis-mode} in any case. */
+    static final class ModeConverter implements ITypeConverter<RedisAdapter.Mode> {
+        @Override
+        public RedisAdapter.Mode convert(String value) {
+            return Arrays.stream(RedisAdapter.Mode.values())
+                    .filter(mode -> mode.name().equalsIgnoreCase(value))
+                    .findFirst()
+                    .orElseThrow(() -> new TypeConversionException("expected standalone, cluster or hybrid"));
+        }
     }
 
     /** Formats an address as {@code host:port}, with brackets around an IPv6 address. */

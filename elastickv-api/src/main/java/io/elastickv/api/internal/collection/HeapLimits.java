@@ -6,7 +6,7 @@ package io.elastickv.api.internal.collection;
  */
 public final class HeapLimits {
     /** The heap that remains after 64 MiB have been set aside for the node and the application. */
-    private static final long FREE_BYTES =
+    public static final long FREE_BYTES =
             Math.max(16L << 20, Runtime.getRuntime().maxMemory() - (64L << 20));
 
     /** The limit on the total size of the pages that one call reads. */
@@ -18,5 +18,15 @@ public final class HeapLimits {
      */
     public static final long RESULT_BYTES = Math.min(64L << 20, FREE_BYTES / 8);
 
+    /** The region size of the G1 collector for heaps of up to 2 GiB. */
+    private static final int REGION_BYTES = 1 << 20;
+
     private HeapLimits() {}
+
+    /**
+     * Returns the heap that an array of bytes may occupy. G1 gives whole regions to an array of half a region or more.
+     */
+    public static long ofArray(long length) {
+        return length < REGION_BYTES / 2 ? length : (length / REGION_BYTES + 1) * REGION_BYTES;
+    }
 }

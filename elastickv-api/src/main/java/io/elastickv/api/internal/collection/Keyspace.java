@@ -7,6 +7,7 @@ import io.elastickv.api.KeyInfo;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.CallMemory;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -148,6 +149,7 @@ public final class Keyspace {
                     "the call reads more than " + HeapLimits.PAGE_BYTES + " bytes of collections, which is the limit"
                             + " for this node's heap; work on fewer elements at a time, or increase the heap (-Xmx)");
         }
+        CallMemory.charge(HeapLimits.ofArray(bytes) + PAGE_OVERHEAD_BYTES);
     }
 
     long randomId() {
@@ -169,6 +171,8 @@ public final class Keyspace {
             state.value = tx.get(key).orElse(null);
             state.absentInTransaction = state.value == null;
             state.loaded = true;
+            CallMemory.charge(
+                    KEY_OVERHEAD_BYTES + (state.value == null ? 0 : HeapLimits.ofArray(state.value.length())));
         }
         return state;
     }

@@ -7,8 +7,11 @@ import io.elastickv.api.ElastickvException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.MultiGetResult;
 import io.elastickv.api.MultiPutResult;
+import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.VersionedValue;
+import io.elastickv.api.internal.CallMemory;
+import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Query;
@@ -19,6 +22,7 @@ import io.elastickv.embedded.internal.routing.Completion;
 import io.elastickv.embedded.internal.routing.Requests;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.ShardRoute;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -28,9 +32,28 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /** Creates the calls for the API operations that use several keys. */
 public final class MultiKeyCalls {
+
+    /** The memory that an entry of a result needs in addition to its value. */
+    private static final int ENTRY_BYTES = 200;
+
+    /** The values that a read has found so far, and the account that counts them. */
+    private record Found(
+            Map<Bytes, VersionedValue> values, @Nullable CallMemory memory) {
+        boolean hasRoomFor(QueryResult.Values more) {
+            if (memory == null) {
+                return true;
+            }
+            long bytes = 0;
+            for (StoredValue value : more.values()) {
+                bytes += value == null ? 0 : ENTRY_BYTES + HeapLimits.ofArray(value.value().length);
+            }
+            return memory.tryAdd(bytes);
+        }
+    }
 
     private MultiKeyCalls() {}
 
@@ -41,6 +64,7 @@ public final class MultiKeyCalls {
             asked.add(ApiMapping.checkKey(key));
         }
         boolean oneSlot = ApiMapping.inOneSlot(asked);
+        CallMemory memory = CallMemory.current();
         return (requests, deadlineNanos, completion) -> requests.whenOpen(deadlineNanos, completion, () -> {
             if (asked.isEmpty()) {
                 completion.success(new MultiGetResult(Map.of(), true));
@@ -51,7 +75,7 @@ public final class MultiKeyCalls {
                     requests,
                     asked,
                     !oneSlot,
-                    found,
+                    new Found(found, memory),
                     deadlineNanos,
                     ShardCalls.mapped(
                             done -> {
@@ -80,7 +104,7 @@ public final class MultiKeyCalls {
             Requests requests,
             List<byte[]> keys,
             boolean divisible,
-            Map<Bytes, VersionedValue> found,
+            Found found,
             long deadlineNanos,
             Completion<Boolean> completion) {
         RouteTable table = requests.openTable();
@@ -118,10 +142,15 @@ public final class MultiKeyCalls {
                         end.failure(ShardCalls.unexpected(-1, result));
                         return;
                     }
+                    if (!found.hasRoomFor(values)) {
+                        end.failure(new OverloadedException(
+                                "the values do not fit into memory at present; retry later", Duration.ofMillis(10)));
+                        return;
+                    }
                     for (int i = 0; i < part.size(); i++) {
                         StoredValue value = values.values().get(i);
                         if (value != null) {
-                            found.put(UnsafeBytes.wrap(part.get(i)), ApiMapping.toApiValue(value));
+                            found.values().put(UnsafeBytes.wrap(part.get(i)), ApiMapping.toApiValue(value));
                         }
                     }
                     end.success(true);

@@ -8,6 +8,7 @@ import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
+import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.command.Command;
@@ -62,23 +63,59 @@ public final class ScanCalls {
             throw ApiMapping.invalid(
                     Reason.INVALID_ARGUMENT, "scan limit = " + limit + ": must be within 1-" + MAX_SCAN_LIMIT);
         }
-        ScanPosition from;
-        if (cursor.isStart()) {
-            from = new ScanPosition(0, 0, ThreadLocalRandom.current().nextInt(1, ScanPosition.MAX_SCAN_ID + 1));
-        } else {
-            try {
-                from = ScanPosition.ofCursor(cursor.value());
-            } catch (IllegalArgumentException e) {
-                throw ApiMapping.invalid(
-                        Reason.INVALID_ARGUMENT, e.getMessage() + ": must be a cursor that a scan returned");
-            }
-        }
+        ScanPosition from = positionOf(cursor);
         return gated(
                 space,
                 (requests, deadlineNanos, completion) -> requests.whenOpen(
                         deadlineNanos,
                         completion,
                         () -> scanFrom(requests, space, from, limit, consistency, deadlineNanos, completion)));
+    }
+
+    private static ScanPosition positionOf(ScanCursor cursor) {
+        if (cursor.isStart()) {
+            return new ScanPosition(0, 0, ThreadLocalRandom.current().nextInt(1, ScanPosition.MAX_SCAN_ID + 1));
+        }
+        try {
+            return ScanPosition.ofCursor(cursor.value());
+        } catch (IllegalArgumentException e) {
+            throw ApiMapping.invalid(
+                    Reason.INVALID_ARGUMENT, e.getMessage() + ": must be a cursor that a scan returned");
+        }
+    }
+
+    /** Scans only the given slot ranges, which must be in ascending order. */
+    public static Call<ScanPage> scan(byte space, List<SlotRange> slots, ScanCursor cursor, int limit) {
+        ScanCursor from = nextWithin(slots, cursor);
+        if (from.isStart()) {
+            return (requests, deadlineNanos, completion) -> completion.success(new ScanPage(List.of(), from));
+        }
+        Call<ScanPage> call = scan(space, from, limit);
+        return (requests, deadlineNanos, completion) ->
+                call.start(requests, deadlineNanos, ShardCalls.mapped(page -> within(slots, page), completion));
+    }
+
+    private static ScanPage within(List<SlotRange> slots, ScanPage page) {
+        List<Bytes> keys = new ArrayList<>();
+        for (Bytes key : page.keys()) {
+            int slot = KeySlot.of(key);
+            if (slots.stream().anyMatch(range -> range.contains(slot))) {
+                keys.add(key);
+            }
+        }
+        return new ScanPage(keys, page.isLast() ? page.next() : nextWithin(slots, page.next()));
+    }
+
+    /** Moves a cursor forward until it is in one of the slot ranges. Returns {@code START} if no range is left. */
+    private static ScanCursor nextWithin(List<SlotRange> slots, ScanCursor cursor) {
+        ScanPosition at = positionOf(cursor);
+        for (SlotRange range : slots) {
+            if (at.slot() <= range.last()) {
+                return new ScanCursor(
+                        (range.contains(at.slot()) ? at : new ScanPosition(range.first(), 0, at.scanId())).toCursor());
+            }
+        }
+        return ScanCursor.START;
     }
 
     private static void scanFrom(
@@ -126,18 +163,33 @@ public final class ScanCalls {
     }
 
     public static Call<Long> size(byte space) {
+        return size(space, List.of(new SlotRange(0, KeySlot.COUNT - 1)));
+    }
+
+    /** Counts the keys in slot ranges that do not overlap. */
+    public static Call<Long> size(byte space, List<SlotRange> slots) {
         return gated(
                 space,
                 (requests, deadlineNanos, completion) -> requests.whenOpen(deadlineNanos, completion, () -> {
-                    List<RouteTable.Run> runs = requests.openTable().runs();
+                    List<SlotRange> parts = new ArrayList<>();
+                    for (RouteTable.Run run : requests.openTable().runs()) {
+                        slots.stream()
+                                .filter(range -> range.first() <= run.last() && run.first() <= range.last())
+                                .forEach(range -> parts.add(new SlotRange(
+                                        Math.max(range.first(), run.first()), Math.min(range.last(), run.last()))));
+                    }
+                    if (parts.isEmpty()) {
+                        completion.success(0L);
+                        return;
+                    }
                     long[] total = new long[1];
-                    Gather<Long> gather = new Gather<>(runs.size(), false, completion, () -> total[0]);
-                    for (RouteTable.Run run : runs) {
+                    Gather<Long> gather = new Gather<>(parts.size(), false, completion, () -> total[0]);
+                    for (SlotRange part : parts) {
                         count(
                                 requests,
                                 space,
-                                run.first(),
-                                run.last(),
+                                part.first(),
+                                part.last(),
                                 0,
                                 deadlineNanos,
                                 gather.part(count -> total[0] += count));

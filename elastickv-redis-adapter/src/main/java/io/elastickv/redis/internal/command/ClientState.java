@@ -21,6 +21,9 @@ public interface ClientState {
         SKIP_NEXT
     }
 
+    /** Returns the adapter to which the client is connected. */
+    Server server();
+
     /** Returns the client's ID, which this adapter never reuses. */
     long id();
 

@@ -3,6 +3,7 @@ package io.elastickv.redis.internal.command;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.redis.internal.memory.WorkMemory;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import io.elastickv.redis.internal.topology.Topology;
@@ -96,6 +97,9 @@ final class ClusterCommands {
                 .since("5.0.0")
                 .flags("loading stale")
                 .does(call -> call.reply(Help.reply("CLUSTER", HELP)));
+        if (server.mode() == ServerMode.STANDALONE) {
+            cluster.subcommands().forEach(sub -> sub.does(ServerMode.NO_CLUSTER));
+        }
     }
 
     private static CommandSpec sub(CommandSpec cluster, String name, int arity, String summary, String syntax) {
@@ -132,8 +136,7 @@ final class ClusterCommands {
             "    Output format is an array where each array element is a map containing attributes of a link");
 
     private Topology topology() {
-        return Topology.of(
-                server.node().cluster(), server.addressAttribute(), server.advertisedHost(), server.advertisedPort());
+        return server.topology();
     }
 
     private String info() {
@@ -222,7 +225,9 @@ final class ClusterCommands {
         for (Topology.Node node : topology.nodes()) {
             lines.append(line(node, topology)).append('\n');
         }
-        if (client.library(false).toLowerCase(Locale.ROOT).startsWith(LETTUCE)) {
+        // A pretended replica would list the keys of its own slots instead of the keys of its pretended master.
+        if (server.mode() == ServerMode.HYBRID
+                && client.library(false).toLowerCase(Locale.ROOT).startsWith(LETTUCE)) {
             for (Topology.Node node : topology.followers()) {
                 lines.append(line(node, topology)).append('\n');
             }
@@ -307,10 +312,17 @@ final class ClusterCommands {
             call.reply(Replies.EMPTY_ARRAY);
             return;
         }
-        call.reply(call.store().slot((int) slot).keys((int) Math.min(count, Integer.MAX_VALUE)), keys -> {
-            List<Reply> replies = new ArrayList<>(keys.size());
-            keys.forEach(key -> replies.add(Reply.bulk(UnsafeBytes.array(key))));
-            return Reply.array(replies);
-        });
+        // The store limits the size of one result, so it is enough to read one result at a time.
+        int limit = (int) Math.min(count, Integer.MAX_VALUE);
+        call.reply(
+                WorkMemory.HEAP.startInTurn(
+                        Long.MAX_VALUE,
+                        server.timeout(),
+                        memory -> call.store().slot((int) slot).keys(limit)),
+                keys -> {
+                    List<Reply> replies = new ArrayList<>(keys.size());
+                    keys.forEach(key -> replies.add(Reply.bulk(UnsafeBytes.array(key))));
+                    return Reply.array(replies);
+                });
     }
 }

@@ -13,6 +13,9 @@ import java.util.function.Predicate;
 /** Implements {@code COMMAND}, which describes the command table to clients. */
 final class CommandCommands {
 
+    /** A description needs a thousand times the memory of a name. The limit is twice the number of Redis commands. */
+    private static final int MAX_NAMES = 1000;
+
     private final CommandTable table;
 
     CommandCommands(CommandTable table) {
@@ -99,7 +102,14 @@ final class CommandCommands {
         return parts.length == 2 ? spec.subcommand(parts[1]) : null;
     }
 
+    private static void checkCount(Call call) {
+        if (call.size() - 2 > MAX_NAMES) {
+            throw new CommandException("ERR too many command names: ask for at most " + MAX_NAMES);
+        }
+    }
+
     private void info(Call call) {
+        checkCount(call);
         if (call.size() == 2) {
             call.reply(infos(table.commands()));
             return;
@@ -119,6 +129,7 @@ final class CommandCommands {
     }
 
     private void docs(Call call) {
+        checkCount(call);
         List<Reply> replies = new ArrayList<>();
         if (call.size() == 2) {
             table.commands().forEach(spec -> addDocs(replies, spec));
@@ -146,7 +157,7 @@ final class CommandCommands {
                 String category = "@" + Ascii.lower(call.raw(4));
                 wanted = spec -> CommandDescriptions.categories(spec).contains(category);
             } else if (call.is(3, "pattern")) {
-                Glob pattern = Glob.of(call.raw(4), true);
+                Glob pattern = ScanCommands.pattern(call.raw(4), true);
                 wanted = spec -> pattern.matches(spec.fullName().getBytes(ISO_8859_1));
             } else {
                 throw CommandException.syntax();

@@ -99,13 +99,15 @@ final class ConfigCommands {
                 "normal 0 " + server.maxUnreadBytes() + " "
                         + server.readTimeout().toSeconds() + " slave 0 0 0 pubsub " + Subscriber.MAX_WAITING_BYTES
                         + " 0 0");
-        map.put("cluster-enabled", "yes");
+        map.put("cluster-enabled", server.mode() == ServerMode.STANDALONE ? "no" : "yes");
         map.put("cluster-require-full-coverage", "no");
         map.put("databases", Integer.toString(Databases.COUNT));
         map.put("dir", "");
         map.put("latency-tracking-info-percentiles", "50 99 99.9");
         map.put("maxclients", Integer.toString(server.maxClients()));
-        map.put("maxmemory", "0");
+        map.put(
+                "maxmemory",
+                Long.toString(server.dataMemory().map(ServerInfo::maxMemory).orElse(0L)));
         map.put("maxmemory-policy", "noeviction");
         map.put("min-replicas-max-lag", "10");
         map.put("min-replicas-to-write", "0");
@@ -124,7 +126,7 @@ final class ConfigCommands {
         map.put("slave-read-only", "no");
         map.put("timeout", "0");
         map.put("tls-auth-clients", server.clientCertificates() ? "yes" : "no");
-        map.put("tls-cluster", server.tls() ? "yes" : "no");
+        map.put("tls-cluster", server.tls() && server.mode() != ServerMode.STANDALONE ? "yes" : "no");
         map.put("tls-port", Integer.toString(server.tls() ? server.port() : 0));
         map.putAll(hints.all());
         return map;
@@ -153,7 +155,7 @@ final class ConfigCommands {
         for (int i = 2; i < call.size(); i++) {
             String asked = new String(call.raw(i), ISO_8859_1);
             if (PATTERN.matcher(asked).find()) {
-                Glob pattern = Glob.of(call.raw(i), true);
+                Glob pattern = ScanCommands.pattern(call.raw(i), true);
                 present.forEach((name, value) -> {
                     if (pattern.matches(name.getBytes(ISO_8859_1))) {
                         found.put(name, value);
@@ -185,7 +187,9 @@ final class ConfigCommands {
                 throw new CommandException("ERR Unknown option or number of arguments for CONFIG SET - '"
                         + CommandTable.quoted(call.raw(i), Integer.MAX_VALUE) + "'");
             }
-            if (!Hints.contains(name) && !name.equals(EVENTS) && !now.equals(value)) {
+            // Earlier releases reported no limit, and therefore accepted this value from setup scripts.
+            boolean unchanged = now.equals(value) || (name.equals("maxmemory") && value.equals("0"));
+            if (!Hints.contains(name) && !name.equals(EVENTS) && !unchanged) {
                 throw failed(name, "can't set immutable config");
             }
             if (changes.put(name, value) != null) {

@@ -67,20 +67,24 @@ final class ConnectionCommands {
                 });
         clusterMode(table, "readonly", 1, "loading stale fast")
                 .doc("Has no effect: reads are linearizable on every node anyway.", "")
-                .does(call -> {
+                .does(inCluster(call -> {
                     // Reads are linearizable on every node, so READONLY only changes a flag in CLIENT LIST.
                     call.client().flag('r', true);
                     call.reply(Replies.OK);
-                });
+                }));
         clusterMode(table, "readwrite", 1, "loading stale fast")
                 .doc("Reverts READONLY.", "")
-                .does(call -> {
+                .does(inCluster(call -> {
                     call.client().flag('r', false);
                     call.reply(Replies.OK);
-                });
+                }));
         clusterMode(table, "asking", 1, "fast")
                 .doc("Has no effect: clients are never redirected.", "")
-                .does(call -> call.reply(Replies.OK));
+                .does(inCluster(call -> call.reply(Replies.OK)));
+    }
+
+    private Handler inCluster(Handler handler) {
+        return server.mode() == ServerMode.STANDALONE ? ServerMode.NO_CLUSTER : handler;
     }
 
     private static CommandSpec connection(CommandTable table, String name, int arity, String flags) {
@@ -196,7 +200,7 @@ final class ConnectionCommands {
                 "id",
                 client.id(),
                 "mode",
-                "cluster",
+                server.mode().redisName(),
                 "role",
                 "master",
                 "modules",

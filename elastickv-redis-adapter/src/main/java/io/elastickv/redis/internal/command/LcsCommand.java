@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Limits;
+import io.elastickv.api.internal.CallMemory;
 import io.elastickv.api.internal.collection.ValueType;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ final class LcsCommand {
         if (cells * Integer.BYTES > Limits.MAX_VALUE_BYTES) {
             throw new CommandException("ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");
         }
+        CallMemory.charge(cells * Integer.BYTES);
         this.first = first;
         this.second = second;
         this.lengths = new int[(int) cells];

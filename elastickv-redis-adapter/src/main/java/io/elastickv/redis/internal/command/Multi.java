@@ -3,6 +3,7 @@ package io.elastickv.redis.internal.command;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Limits;
 import io.elastickv.redis.internal.acl.User;
+import io.elastickv.redis.internal.resp.RequestParser;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -28,9 +29,13 @@ public final class Multi {
     /** The maximum number of queued commands that run outside the store's transaction, such as {@code DBSIZE}. */
     private static final int MAX_SEPARATE_COMMANDS = 100;
 
+    /** The memory that {@code EXEC} needs for each command and watched key, in addition to the arguments. */
+    private static final int ENTRY_BYTES = 256;
+
     private Watches watches = new Watches();
     private List<QueuedCommand> queue = new ArrayList<>();
     private long bytes;
+    private long runningBytes;
     private boolean hasData;
     private int separateCommands;
 
@@ -43,6 +48,13 @@ public final class Multi {
     /** Returns the number of queued commands, or -1 outside a transaction. May be called from any thread. */
     public int size() {
         return size;
+    }
+
+    /** Returns the memory that the queued commands and the watched keys occupy, or will occupy during {@code EXEC}. */
+    public long memoryBytes() {
+        return bytes
+                + runningBytes
+                + (long) ENTRY_BYTES * (queue.size() + watches.keys().size());
     }
 
     /** Returns whether the command must be queued instead of executed. */
@@ -66,6 +78,7 @@ public final class Multi {
         QueuedCommand command = new QueuedCommand(spec, call.arguments());
         checkPosition(command);
         hold(commandBytes);
+        runningBytes += RequestParser.runningBytes(call.size());
         queue.add(command);
         size = queue.size();
     }
@@ -122,7 +135,10 @@ public final class Multi {
         }
         if (size >= 0) {
             aborted = true;
-            queue.clear();
+            queue = new ArrayList<>();
+            watches = new Watches();
+            bytes = 0;
+            runningBytes = 0;
         }
         return error;
     }
@@ -201,6 +217,7 @@ public final class Multi {
         watches = new Watches();
         queue = new ArrayList<>();
         bytes = 0;
+        runningBytes = 0;
         hasData = false;
         separateCommands = 0;
         closedBy = null;

@@ -5,7 +5,9 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.MultiGetResult;
 import io.elastickv.api.VersionedValue;
+import io.elastickv.redis.internal.memory.WorkMemory;
 import io.elastickv.redis.internal.resp.Reply;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -93,7 +95,8 @@ final class OrderedGets implements SharedRounds.Operation<OrderedGets.Run, Multi
                 run.oldVersions[i] = comparable ? seen.in(run.slots[i]) : -1;
             }
         }
-        return store.getAll(keys);
+        // The read never waits for memory. If the values do not fit, the read fails and each command runs separately.
+        return WorkMemory.HEAP.start(Long.MAX_VALUE, Duration.ZERO, memory -> memory.during(() -> store.getAll(keys)));
     }
 
     @Override

@@ -2,7 +2,7 @@ package io.elastickv.redis.internal.command;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.elastickv.api.Bytes;
+import io.elastickv.api.Limits;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
 import io.elastickv.api.internal.NodeInternals;
@@ -28,17 +28,6 @@ final class ScanCommands {
 
     private static final int DEFAULT_COUNT = 10;
 
-    /** The maximum number of keys whose types one {@code SCAN} command asks for at the same time. */
-    private static final int FAN_OUT = 64;
-
-    private static final byte[] TYPE = "type".getBytes(ISO_8859_1);
-
-    /**
-     * Limits the pages of keys that one {@code SCAN} command reads from the store. A command with the option
-     * {@code COUNT n} reads at most {@code MIN_PAGES + n / PAGE} pages.
-     */
-    private static final int MIN_PAGES = 64;
-
     private static final Pattern CURSOR = Pattern.compile("[+-]?[0-9]{1,40}");
 
     /** The options {@code MATCH}, {@code COUNT} and {@code TYPE} of {@code SCAN}. */
@@ -56,7 +45,7 @@ final class ScanCommands {
                         throw CommandException.syntax();
                     }
                 } else if (more && arguments.is(i, "match")) {
-                    pattern = Glob.of(arguments.raw(i + 1), false);
+                    pattern = ScanCommands.pattern(arguments.raw(i + 1), false);
                 } else if (more && arguments.is(i, "type")) {
                     type = Ascii.lower(arguments.raw(i + 1));
                 } else {
@@ -86,7 +75,7 @@ final class ScanCommands {
                 .doc("Returns the keys that a pattern matches.", "pattern")
                 .alone()
                 .inScripts(scripts::keys)
-                .does(this::keys);
+                .does(call -> call.reply(KeyListing.keys(call, pattern(call.raw(1), false))));
         table.add("randomkey", 1)
                 .flags("readonly")
                 .categories("keyspace read")
@@ -103,10 +92,10 @@ final class ScanCommands {
                 .categories("keyspace read")
                 .tips("request_policy:all_shards response_policy:agg_sum")
                 .group("server")
-                .doc("Counts the keys of the database in the whole cluster.", "")
+                .doc("Counts the keys of the database.", "")
                 .alone()
                 .inScripts(scripts::size)
-                .does(call -> call.reply(size(call.runner(), call.database()), Reply::integer));
+                .does(call -> call.reply(ListedKeys.of(call.client().server()).size(call.database()), Reply::integer));
         flush(table, "flushall", "Deletes the keys of all databases.", true);
         flush(table, "flushdb", "Deletes the keys of the selected database.", false);
     }
@@ -147,7 +136,7 @@ final class ScanCommands {
         if (!all) {
             return internals.clear(space(call));
         }
-        return sizes(call.runner(), 1).thenCompose(sizes -> {
+        return ListedKeys.all(call.client().server()).sizes(1).thenCompose(sizes -> {
             List<CompletableFuture<?>> cleared = new ArrayList<>();
             for (int index = 0; index < sizes.size(); index++) {
                 if (sizes.get(index) > 0) {
@@ -189,96 +178,31 @@ final class ScanCommands {
                 : runner.internals().scan(Databases.space(database), cursor, limit);
     }
 
-    /** Counts the keys of the databases 1 to 15, and returns the counts after the given count for database 0. */
-    static CompletableFuture<List<Long>> sizes(CommandRunner runner, long ofFirstDatabase) {
-        List<CompletableFuture<Long>> sizes = new ArrayList<>();
-        sizes.add(CompletableFuture.completedFuture(ofFirstDatabase));
-        for (int index = 1; index < Databases.COUNT && runner.supportsCollections(); index++) {
-            sizes.add(runner.internals().size(Databases.space(index)));
-        }
-        return all(sizes);
-    }
-
-    private static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> futures) {
+    static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> futures) {
         return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> futures.stream().map(CompletableFuture::join).toList());
-    }
-
-    private void keys(Call call) {
-        Glob pattern = Glob.of(call.raw(1), false);
-        List<Reply.Bulk> keys = new ArrayList<>();
-        call.reply(
-                pages(call, ScanCursor.START, pattern, keys, Long.MAX_VALUE, Integer.MAX_VALUE),
-                next -> Reply.array(List.copyOf(keys)));
     }
 
     private void scan(Call call) {
         Optional<ScanCursor> cursor = cursor(call.raw(1));
         Options options = Options.of(call);
-        List<Reply.Bulk> keys = new ArrayList<>();
         if (cursor.isEmpty()) {
             call.reply(Reply.array(Reply.bulk("0"), Replies.EMPTY_ARRAY));
             return;
         }
-        int maxPages = (int) Math.min(MIN_PAGES + options.count() / PAGE, Integer.MAX_VALUE);
         // Keys can have other types than string only from cluster version 3 on.
         CompletableFuture<?> versionKnown = options.type() == null
                 ? CompletableFuture.completedFuture(null)
                 : call.runner().whenActiveVersionKnown();
-        call.reply(pages(call, cursor.get(), options.pattern(), keys, options.count(), maxPages)
-                .thenCombine(versionKnown, (next, known) -> next)
-                .thenCompose(next -> ofType(call, keys, options.type())
-                        .thenApply(found -> Reply.array(Reply.bulk(Long.toString(next.value())), Reply.array(found)))));
+        call.reply(versionKnown.thenCompose(known -> KeyListing.scan(call, cursor.get(), options)));
     }
 
-    /** Returns the keys that have a type, or all keys if {@code type} is null. Each key's leader reports its type. */
-    private static CompletableFuture<List<Reply>> ofType(Call call, List<Reply.Bulk> keys, @Nullable String type) {
-        if (type == null || !call.runner().supportsCollections()) {
-            return CompletableFuture.completedFuture(
-                    type == null || type.equals("string") ? List.copyOf(keys) : List.of());
+    /** Parses a pattern. A parsed pattern needs many times the memory of its text, so the length is limited. */
+    static Glob pattern(byte[] text, boolean ignoreCase) {
+        if (text.length > Limits.MAX_KEY_BYTES) {
+            throw new CommandException("ERR pattern too long: use at most " + Limits.MAX_KEY_BYTES + " bytes");
         }
-        List<Reply> found = new ArrayList<>();
-        CompletableFuture<?> done = CompletableFuture.completedFuture(null);
-        for (int from = 0; from < keys.size(); from += FAN_OUT) {
-            List<Reply.Bulk> part = keys.subList(from, Math.min(keys.size(), from + FAN_OUT));
-            done = done.thenCompose(before -> all(part.stream()
-                            .map(key -> call.attempt(new byte[][] {TYPE, key.bytes()}, null))
-                            .toList()))
-                    .thenAccept(types -> {
-                        for (int i = 0; i < part.size(); i++) {
-                            if (!type.equals("none") && types.get(i).equals(Reply.simple(type))) {
-                                found.add(part.get(i));
-                            }
-                        }
-                    });
-        }
-        return done.thenApply(last -> found);
-    }
-
-    /**
-     * Reads pages of keys from the store until {@code count} keys have been examined, and collects the matching keys.
-     * One page is not enough, because a page covers only one shard. Redis clients expect a single {@code SCAN} to
-     * return all keys of a small database, even if the keys are spread over many shards.
-     */
-    private CompletableFuture<ScanCursor> pages(
-            Call call, ScanCursor cursor, @Nullable Glob pattern, List<Reply.Bulk> keys, long count, int maxPages) {
-        return page(call.runner(), call.database(), cursor, count).thenCompose(page -> {
-            collect(page, pattern, keys);
-            boolean all = count == Long.MAX_VALUE;
-            long left = all ? count : count - page.keys().size();
-            return page.isLast() || left <= 0 || (!all && maxPages <= 1)
-                    ? CompletableFuture.completedFuture(page.next())
-                    : pages(call, page.next(), pattern, keys, left, maxPages - 1);
-        });
-    }
-
-    private static void collect(ScanPage page, @Nullable Glob pattern, List<Reply.Bulk> keys) {
-        for (Bytes key : page.keys()) {
-            byte[] bytes = Databases.nameOf(key);
-            if (pattern == null || pattern.matchesAll() || pattern.matches(bytes)) {
-                keys.add(new Reply.Bulk(bytes));
-            }
-        }
+        return Glob.of(text, ignoreCase);
     }
 
     /**

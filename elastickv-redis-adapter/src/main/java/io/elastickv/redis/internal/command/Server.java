@@ -1,12 +1,15 @@
 package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.MemoryInfo;
 import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.resp.Reply;
 import io.elastickv.redis.internal.script.ScriptLimits;
+import io.elastickv.redis.internal.topology.Topology;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -17,10 +20,31 @@ public interface Server {
     /**
      * Returns the name of the node attribute in which each node publishes the address of its Redis adapter. TLS
      * adapters and plaintext adapters use different attributes, so that each kind advertises only its own kind to
-     * clients. A cluster client cannot mix the two: it uses TLS either for all nodes or for none.
+     * clients. A cluster client cannot mix the two: it uses TLS either for all nodes or for none. A standalone adapter
+     * is never advertised to cluster clients.
      */
     default String addressAttribute() {
+        if (mode() == ServerMode.STANDALONE) {
+            return "redis.standalone-address";
+        }
         return tls() ? "redis.tls-address" : "redis.address";
+    }
+
+    /** Returns how the adapter presents itself to clients. */
+    ServerMode mode();
+
+    /** Returns the cluster's current state as Redis Cluster clients see it. */
+    default Topology topology() {
+        return Topology.of(node().cluster(), addressAttribute(), advertisedHost(), advertisedPort());
+    }
+
+    /** Returns the memory use of the node's data, or an empty optional if the node stores none or does not tell. */
+    default Optional<MemoryInfo> dataMemory() {
+        try {
+            return node().statistics().memory();
+        } catch (UnsupportedOperationException wrapped) {
+            return Optional.empty();
+        }
     }
 
     /** Returns whether the port uses TLS. */

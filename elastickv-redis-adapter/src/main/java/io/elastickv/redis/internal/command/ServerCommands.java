@@ -3,6 +3,7 @@ package io.elastickv.redis.internal.command;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.elastickv.api.ShardInfo;
+import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
 import java.time.Instant;
@@ -12,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Implements {@code INFO}, {@code TIME} and {@code WAIT}. */
+/** Implements {@code INFO}, {@code ROLE}, {@code TIME} and {@code WAIT}. */
 final class ServerCommands {
 
     private static final Duration COUNT_TIMEOUT = Duration.ofSeconds(1);
@@ -37,6 +38,13 @@ final class ServerCommands {
                 .alone()
                 .inScripts(this::infoInScript)
                 .does(this::info);
+        table.add("role", 1)
+                .flags("noscript loading stale fast")
+                .categories("admin dangerous")
+                .group("server")
+                .since("2.8.12")
+                .doc("Reports the node as a master without replicas, because every node accepts writes.", "")
+                .does(call -> call.reply(Reply.array(Reply.bulk("master"), Replies.ZERO, Replies.EMPTY_ARRAY)));
         table.add("time", 1)
                 .flags("loading stale fast")
                 .group("server")
@@ -87,13 +95,13 @@ final class ServerCommands {
             return CompletableFuture.completedFuture(List.of());
         }
         Duration timeout = server.timeout().compareTo(COUNT_TIMEOUT) < 0 ? server.timeout() : COUNT_TIMEOUT;
-        CommandRunner runner = server.runner();
+
         // Counting the keys fails if a shard has no quorum. The other INFO sections are especially useful during such
         // an outage, so reply without the key count.
-        return runner.store()
-                .withTimeout(timeout)
-                .size()
-                .thenCompose(keys -> ScanCommands.sizes(runner, keys))
+        ListedKeys listed = ListedKeys.of(server);
+        return listed.size(0)
+                .thenCompose(listed::sizes)
+                .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
                 .exceptionally(failure -> List.of());
     }
 

@@ -1,6 +1,7 @@
 package io.elastickv.redis.internal.command;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.internal.MessageBus;
 import io.elastickv.api.internal.MessageBus.Scope;
 import io.elastickv.redis.internal.topology.Topology;
@@ -12,8 +13,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Builds the reply of {@code INFO}, which consists of sections of {@code name:value} lines in Redis's format. Fields
- * that do not apply to the adapter have constant values.
+ * Builds the reply of {@code INFO}, which consists of sections of {@code name:value} lines in Redis's format. A field
+ * is left out if the adapter does not know its true value.
  */
 final class ServerInfo {
 
@@ -34,8 +35,6 @@ final class ServerInfo {
 
     /** The sections that are included only on request. */
     private static final Set<String> EXTRA = Set.of("commandstats", "latencystats");
-
-    private static final String NO_REPLICATION = "0".repeat(40);
 
     private final Server server;
     private final CommandTable table;
@@ -77,41 +76,25 @@ final class ServerInfo {
     private void section(StringBuilder text, String section, List<Long> keys) {
         switch (section) {
             case "server" -> serverSection(text);
-            case "clients" ->
-                lines(
-                        text,
-                        "Clients",
-                        "connected_clients",
-                        server.clients().size(),
-                        "cluster_connections",
-                        0,
-                        "maxclients",
-                        server.maxClients(),
-                        "client_recent_max_input_buffer",
-                        0,
-                        "client_recent_max_output_buffer",
-                        0,
-                        "blocked_clients",
-                        server.blockedClients(false),
-                        "tracking_clients",
-                        0,
-                        "clients_in_timeout_table",
-                        server.blockedClients(true));
+            case "clients" -> clients(text);
             case "memory" -> memory(text);
             case "persistence" -> persistence(text);
             case "stats" -> stats(text);
             case "replication" -> replication(text);
             case "cpu" -> cpu(text);
-            case "cluster" -> lines(text, "Cluster", "cluster_enabled", 1);
+            case "cluster" -> {
+                heading(text, "Cluster");
+                field(text, "cluster_enabled", server.mode() == ServerMode.STANDALONE ? 0 : 1);
+            }
             case "commandstats" -> {
-                lines(text, "Commandstats");
+                heading(text, "Commandstats");
                 for (CommandSpec spec : table.commands()) {
                     command(text, spec);
                     spec.subcommands().forEach(sub -> command(text, sub));
                 }
             }
             case "errorstats" -> {
-                lines(text, "Errorstats");
+                heading(text, "Errorstats");
                 server.statistics()
                         .errors()
                         .forEach((code, count) -> text.append("errorstat_")
@@ -121,25 +104,30 @@ final class ServerInfo {
                                 .append("\r\n"));
             }
             case "keyspace" -> {
-                lines(text, "Keyspace");
+                heading(text, "Keyspace");
                 for (int index = 0; index < keys.size(); index++) {
                     if (keys.get(index) > 0) {
-                        text.append("db" + index + ":keys=" + keys.get(index) + ",expires=0,avg_ttl=0\r\n");
+                        // Clients expect several values. The keys with an expiry are not counted, and hash fields never
+                        // expire.
+                        field(text, "db" + index, "keys=" + keys.get(index) + ",subexpiry=0");
                     }
                 }
             }
-            default -> lines(text, section.substring(0, 1).toUpperCase(Locale.ROOT) + section.substring(1));
+            default -> heading(text, section.substring(0, 1).toUpperCase(Locale.ROOT) + section.substring(1));
         }
     }
 
-    private static void lines(StringBuilder text, String heading, Object... namesAndValues) {
+    private static void heading(StringBuilder text, String heading) {
         text.append("# ").append(heading).append("\r\n");
-        for (int i = 0; i < namesAndValues.length; i += 2) {
-            text.append(namesAndValues[i])
-                    .append(':')
-                    .append(namesAndValues[i + 1])
-                    .append("\r\n");
-        }
+    }
+
+    private static void field(StringBuilder text, String name, Object value) {
+        text.append(name).append(':').append(value).append("\r\n");
+    }
+
+    private static void size(StringBuilder text, String name, long bytes) {
+        field(text, name, bytes);
+        field(text, name + "_human", human(bytes));
     }
 
     private static void command(StringBuilder text, CommandSpec spec) {
@@ -155,94 +143,54 @@ final class ServerInfo {
 
     private void serverSection(StringBuilder text) {
         long uptime = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
-        lines(
+        heading(text, "Server");
+        field(text, "redis_version", ConnectionCommands.REDIS_VERSION);
+        field(text, "redis_mode", server.mode().redisName());
+        field(text, "server_name", "elastickv");
+        field(
                 text,
-                "Server",
-                "redis_version",
-                ConnectionCommands.REDIS_VERSION,
-                "redis_git_sha1",
-                "00000000",
-                "redis_git_dirty",
-                0,
-                "redis_build_id",
-                "0",
-                "redis_mode",
-                "cluster",
-                "server_name",
-                "elastickv",
                 "os",
                 System.getProperty("os.name") + " " + System.getProperty("os.version") + " "
-                        + System.getProperty("os.arch"),
-                "arch_bits",
-                64,
-                "multiplexing_api",
-                "nio",
-                "process_id",
-                ProcessHandle.current().pid(),
-                "process_supervised",
-                "no",
-                "run_id",
-                Topology.id(server.node().name()),
-                "tcp_port",
-                server.port(),
-                "server_time_usec",
-                server.clock().millis() * 1000,
-                "uptime_in_seconds",
-                uptime,
-                "uptime_in_days",
-                Duration.ofSeconds(uptime).toDays(),
-                "hz",
-                10,
-                "configured_hz",
-                10,
-                "executable",
-                "",
-                "config_file",
-                "",
-                "io_threads_active",
-                0);
+                        + System.getProperty("os.arch"));
+        field(text, "arch_bits", System.getProperty("sun.arch.data.model", "64"));
+        field(text, "multiplexing_api", "nio");
+        field(text, "process_id", ProcessHandle.current().pid());
+        field(text, "run_id", Topology.id(server.node().name()));
+        field(text, "tcp_port", server.port());
+        field(text, "server_time_usec", server.clock().millis() * 1000);
+        field(text, "uptime_in_seconds", uptime);
+        field(text, "uptime_in_days", Duration.ofSeconds(uptime).toDays());
+        field(text, "config_file", "");
     }
 
-    private static void memory(StringBuilder text) {
-        Runtime runtime = Runtime.getRuntime();
-        long used = runtime.totalMemory() - runtime.freeMemory();
-        lines(
-                text,
-                "Memory",
-                "used_memory",
-                used,
-                "used_memory_human",
-                human(used),
-                "used_memory_rss",
-                runtime.totalMemory(),
-                "used_memory_rss_human",
-                human(runtime.totalMemory()),
-                "used_memory_peak",
-                runtime.totalMemory(),
-                "used_memory_peak_human",
-                human(runtime.totalMemory()),
-                "total_system_memory",
-                runtime.maxMemory(),
-                "total_system_memory_human",
-                human(runtime.maxMemory()),
-                "used_memory_lua",
-                0,
-                "maxmemory",
-                0,
-                "maxmemory_human",
-                "0B",
-                "maxmemory_policy",
-                "noeviction",
-                "mem_fragmentation_ratio",
-                "1.00",
-                "mem_allocator",
-                "jvm",
-                "active_defrag_running",
-                0,
-                "lazyfree_pending_objects",
-                0,
-                "lazyfreed_objects",
-                0);
+    private void clients(StringBuilder text) {
+        heading(text, "Clients");
+        field(text, "connected_clients", server.clients().size());
+        field(text, "maxclients", server.maxClients());
+        field(text, "blocked_clients", server.blockedClients(false));
+        field(text, "tracking_clients", 0);
+        field(text, "clients_in_timeout_table", server.blockedClients(true));
+    }
+
+    /** Appends the memory section. For a node that stores no data, the used memory is that of the heap. */
+    private void memory(StringBuilder text) {
+        heading(text, "Memory");
+        MemoryInfo data = server.dataMemory().orElse(null);
+        if (data == null) {
+            Runtime runtime = Runtime.getRuntime();
+            size(text, "used_memory", runtime.totalMemory() - runtime.freeMemory());
+        } else {
+            size(text, "used_memory", data.usedBytes());
+            field(text, "used_memory_dataset", data.storedBytes());
+            size(text, "maxmemory", maxMemory(data));
+        }
+        field(text, "maxmemory_policy", "noeviction");
+        field(text, "mem_allocator", "jvm");
+    }
+
+    /** Returns the memory limit of a node in the form of Redis, where 0 means that there is no limit. */
+    static long maxMemory(MemoryInfo data) {
+        return data.limitBytes().orElse(0);
     }
 
     private static String human(long bytes) {
@@ -256,87 +204,31 @@ final class ServerInfo {
         throw new AssertionError();
     }
 
+    /** Appends the fields that clients poll to learn whether the server is busy with its files. */
     private static void persistence(StringBuilder text) {
-        lines(
-                text,
-                "Persistence",
-                "loading",
-                0,
-                "async_loading",
-                0,
-                "rdb_changes_since_last_save",
-                0,
-                "rdb_bgsave_in_progress",
-                0,
-                "rdb_last_save_time",
-                0,
-                "rdb_last_bgsave_status",
-                "ok",
-                "rdb_last_bgsave_time_sec",
-                -1,
-                "rdb_current_bgsave_time_sec",
-                -1,
-                "aof_enabled",
-                1,
-                "aof_rewrite_in_progress",
-                0,
-                "aof_rewrite_scheduled",
-                0,
-                "aof_last_rewrite_time_sec",
-                -1,
-                "aof_current_rewrite_time_sec",
-                -1,
-                "aof_last_bgrewrite_status",
-                "ok",
-                "aof_last_write_status",
-                "ok");
+        heading(text, "Persistence");
+        field(text, "loading", 0);
+        field(text, "async_loading", 0);
+        field(text, "rdb_bgsave_in_progress", 0);
+        field(text, "aof_rewrite_in_progress", 0);
+        field(text, "aof_rewrite_scheduled", 0);
     }
 
     private void stats(StringBuilder text) {
         Statistics statistics = server.statistics();
-        lines(
-                text,
-                "Stats",
-                "total_connections_received",
-                statistics.connections.sum(),
-                "total_commands_processed",
-                statistics.commands.sum(),
-                "instantaneous_ops_per_sec",
-                0,
-                "total_net_input_bytes",
-                statistics.bytesIn.sum(),
-                "total_net_output_bytes",
-                statistics.bytesOut.sum(),
-                "rejected_connections",
-                statistics.rejectedConnections.sum(),
-                "sync_full",
-                0,
-                "sync_partial_ok",
-                0,
-                "sync_partial_err",
-                0,
-                "expired_keys",
-                0,
-                "evicted_keys",
-                0,
-                "evicted_clients",
-                0,
-                "keyspace_hits",
-                0,
-                "keyspace_misses",
-                0,
-                "pubsub_channels",
-                subscribedNames(Scope.CHANNEL),
-                "pubsub_patterns",
-                subscribedNames(Scope.PATTERN),
-                "pubsubshard_channels",
-                subscribedNames(Scope.SHARD_CHANNEL),
-                "latest_fork_usec",
-                0,
-                "total_forks",
-                0,
-                "total_error_replies",
-                statistics.errors().values().stream().mapToLong(Long::longValue).sum());
+        heading(text, "Stats");
+        field(text, "total_connections_received", statistics.connections.sum());
+        field(text, "total_commands_processed", statistics.commands.sum());
+        field(text, "total_net_input_bytes", statistics.bytesIn.sum());
+        field(text, "total_net_output_bytes", statistics.bytesOut.sum());
+        field(text, "rejected_connections", statistics.rejectedConnections.sum());
+        field(text, "evicted_clients", statistics.evictedClients.sum());
+        field(text, "keyspace_hits", statistics.hits.sum());
+        field(text, "keyspace_misses", statistics.misses.sum());
+        field(text, "pubsub_channels", subscribedNames(Scope.CHANNEL));
+        field(text, "pubsub_patterns", subscribedNames(Scope.PATTERN));
+        field(text, "pubsubshard_channels", subscribedNames(Scope.SHARD_CHANNEL));
+        field(text, "total_error_replies", statistics.errorReplies.sum());
     }
 
     /**
@@ -344,31 +236,12 @@ final class ServerInfo {
      * replicas.
      */
     private void replication(StringBuilder text) {
-        lines(
-                text,
-                "Replication",
-                "role",
-                "master",
-                "connected_slaves",
-                0,
-                "master_failover_state",
-                "no-failover",
-                "master_replid",
-                Topology.id(server.node().cluster().clusterId()),
-                "master_replid2",
-                NO_REPLICATION,
-                "master_repl_offset",
-                0,
-                "second_repl_offset",
-                -1,
-                "repl_backlog_active",
-                0,
-                "repl_backlog_size",
-                1048576,
-                "repl_backlog_first_byte_offset",
-                0,
-                "repl_backlog_histlen",
-                0);
+        heading(text, "Replication");
+        field(text, "role", "master");
+        field(text, "connected_slaves", 0);
+        field(text, "master_failover_state", "no-failover");
+        field(text, "master_replid", Topology.id(server.node().cluster().clusterId()));
+        field(text, "master_repl_offset", 0);
     }
 
     /**
@@ -376,20 +249,11 @@ final class ServerInfo {
      * reported as user time.
      */
     private static void cpu(StringBuilder text) {
-        long nanos = ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
-                ? Math.max(0, system.getProcessCpuTime())
-                : 0;
-        lines(
-                text,
-                "CPU",
-                "used_cpu_sys",
-                "0.000000",
-                "used_cpu_user",
-                seconds(nanos),
-                "used_cpu_sys_children",
-                "0.000000",
-                "used_cpu_user_children",
-                "0.000000");
+        heading(text, "CPU");
+        if (ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+                && system.getProcessCpuTime() >= 0) {
+            field(text, "used_cpu_user", seconds(system.getProcessCpuTime()));
+        }
     }
 
     private static String seconds(long nanos) {

@@ -10,6 +10,23 @@ import java.util.concurrent.atomic.LongAdder;
 /** The counters that {@code INFO} reports. Thread-safe. */
 public final class Statistics {
 
+    /** Scripts can invent any number of error codes, so only this many codes are counted separately. */
+    private static final int MAX_ERROR_CODES = 128;
+
+    private static final int MAX_ERROR_CODE_LENGTH = 64;
+
+    /** The number of clients that were disconnected to free memory. */
+    public final LongAdder evictedClients = new LongAdder();
+
+    /** The number of reads of keys that existed. See {@link Lookups}. */
+    final LongAdder hits = new LongAdder();
+
+    /** The number of reads of keys that did not exist. */
+    final LongAdder misses = new LongAdder();
+
+    /** The number of error replies. */
+    final LongAdder errorReplies = new LongAdder();
+
     /** The number of accepted connections. */
     public final LongAdder connections = new LongAdder();
     /** The number of connections rejected because the client limit was reached. */
@@ -27,7 +44,10 @@ public final class Statistics {
     public void error(Reply.Failure failure) {
         int end = failure.line().indexOf(' ');
         String code = end < 0 ? failure.line() : failure.line().substring(0, end);
-        errors.computeIfAbsent(code, unused -> new LongAdder()).increment();
+        errorReplies.increment();
+        if (errors.containsKey(code) || (errors.size() < MAX_ERROR_CODES && code.length() <= MAX_ERROR_CODE_LENGTH)) {
+            errors.computeIfAbsent(code, unused -> new LongAdder()).increment();
+        }
     }
 
     /** Returns the number of error replies for each error code. */
@@ -43,6 +63,10 @@ public final class Statistics {
         rejectedConnections.reset();
         commands.reset();
         errors.clear();
+        errorReplies.reset();
+        hits.reset();
+        misses.reset();
+        evictedClients.reset();
         bytesIn.reset();
         bytesOut.reset();
     }

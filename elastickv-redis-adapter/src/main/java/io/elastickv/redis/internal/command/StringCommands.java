@@ -4,13 +4,17 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Limits;
+import io.elastickv.api.MultiGetResult;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.internal.collection.Head;
+import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.api.internal.collection.ValueType;
+import io.elastickv.redis.internal.memory.WorkMemory;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -20,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** Implements the commands that read or write whole values, such as {@code GET}, {@code SET} and {@code MSET}. */
 final class StringCommands {
@@ -119,24 +124,47 @@ final class StringCommands {
         return Strings.stored(call.key(1), call.raw(index));
     }
 
+    /** A value for which there is no room is dropped at once, and is read again when the clients have read replies. */
     private static void getDirectly(Call call) {
         Bytes key = call.key(1);
         Futures.whenDone(call.runner().directStore().get(key), (found, failure) -> {
-            try {
-                if (failure != null) {
-                    call.fail(failure);
-                    return;
-                }
-                int pagedBytes = Strings.pagedLength(key, found.orElse(null));
-                if (pagedBytes > 0) {
-                    call.reply(call.runner().readPaged(call, List.of(key), pagedBytes));
-                } else {
-                    call.reply(Reply.bulkOrNull(Strings.of(key, found)));
-                }
-            } catch (Throwable thrown) {
-                call.fail(thrown);
+            if (failure != null) {
+                call.fail(failure);
+            } else if (found.isEmpty()
+                    || WorkMemory.HEAP.hasRoomFor(found.get().value().length())) {
+                replyWith(call, key, found);
+            } else {
+                getInTurn(call, key);
             }
         });
+    }
+
+    private static void getInTurn(Call call, Bytes key) {
+        CompletableFuture<Boolean> replied = WorkMemory.HEAP.startInTurn(
+                Long.MAX_VALUE,
+                call.client().server().timeout(),
+                memory -> call.store().get(key).thenApply(found -> {
+                    replyWith(call, key, found);
+                    return true;
+                }));
+        Futures.whenDone(replied, (done, failure) -> {
+            if (failure != null) {
+                call.fail(failure);
+            }
+        });
+    }
+
+    private static void replyWith(Call call, Bytes key, Optional<VersionedValue> found) {
+        try {
+            int pagedBytes = Strings.pagedLength(key, found.orElse(null));
+            if (pagedBytes > 0) {
+                call.reply(call.runner().readPaged(call, List.of(key), pagedBytes));
+            } else {
+                call.reply(Reply.bulkOrNull(Strings.of(key, found)));
+            }
+        } catch (Throwable thrown) {
+            call.fail(thrown);
+        }
     }
 
     /** Runs one of several merged calls, and sends its reply to all of them. */
@@ -248,7 +276,7 @@ final class StringCommands {
             keys.add(call.key(i));
         }
         Set<Bytes> distinct = new LinkedHashSet<>(keys);
-        call.reply(call.store().getAll(distinct).thenCompose(first -> {
+        call.reply(getAll(call, distinct).thenCompose(first -> {
             long pagedBytes = keys.stream()
                     .mapToLong(key -> Strings.pagedLength(key, first.values().get(key)))
                     .sum();
@@ -266,12 +294,29 @@ final class StringCommands {
                 // An absent key has no version, so a second read would miss that the key existed in between.
                 return call.attempt(call.arguments(), null);
             }
-            return call.store()
-                    .getAll(distinct)
+            return getAll(call, distinct)
                     .thenCompose(second -> second.values().equals(first.values())
                             ? CompletableFuture.completedFuture(reply)
                             : call.attempt(call.arguments(), null));
         }));
+    }
+
+    /** Reads keys. If there is no room for the values, they are dropped, and are read again with the turn. */
+    private static CompletableFuture<MultiGetResult> getAll(Call call, Set<Bytes> keys) {
+        WorkMemory work = WorkMemory.HEAP;
+        Duration timeout = call.client().server().timeout();
+        Function<WorkMemory.Lease, CompletableFuture<Optional<MultiGetResult>>> read =
+                memory -> memory.during(() -> call.store().getAll(keys))
+                        .thenApply(Optional::of)
+                        .exceptionallyCompose(failure -> memory.wasRefused()
+                                ? CompletableFuture.completedFuture(Optional.empty())
+                                : CompletableFuture.failedFuture(failure));
+        return work.start(HeapLimits.PAGE_BYTES, timeout, read)
+                .thenCompose(found -> found.isPresent()
+                        ? CompletableFuture.completedFuture(found)
+                        : work.startInTurn(HeapLimits.PAGE_BYTES, timeout, read))
+                .thenApply(found -> found.orElseThrow(() -> new CommandException(
+                        "ERR reply of more than " + Reply.MAX_BYTES + " bytes: ask for fewer keys")));
     }
 
     private static Reply strings(List<Bytes> keys, Map<Bytes, VersionedValue> found) {

@@ -13,8 +13,8 @@ final class UnsupportedCommands {
                         + " geosearch geosearchstore");
         refuse(
                 table,
-                "HyperLogLog commands are not supported: count with SADD and SCARD instead",
-                "pfadd pfcount pfmerge pfdebug pfselftest");
+                "PFDEBUG and PFSELFTEST are not supported: they test Redis's own implementation",
+                "pfdebug pfselftest");
         refuse(table, "SORT is not supported: sort in the client, or use a sorted set", "sort sort_ro");
         refuse(table, "MONITOR is not supported: INFO commandstats counts the commands", "monitor");
         refuse(
@@ -33,6 +33,10 @@ final class UnsupportedCommands {
                         + " cluster has its own backups",
                 "save bgsave bgrewriteaof lastsave");
         refuse(table, "Redis modules are not supported", "module");
+        refuse(
+                table,
+                "SLOWLOG and LATENCY are not supported: INFO commandstats reports the time of commands",
+                "slowlog latency");
     }
 
     private static void refuse(CommandTable table, String reason, String names) {

@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.data;
 
+import io.elastickv.api.internal.CallMemory;
 import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.redis.internal.command.CommandException;
 import io.elastickv.redis.internal.resp.Replies;
@@ -13,6 +14,9 @@ public final class ReplyBudget {
 
     /** The weight of the smallest reply. */
     private static final long MIN_ITEM_BYTES = Replies.NULL.weight();
+
+    /** The leader holds a reply as objects, in a growing buffer and as the encoded result. */
+    private static final int COPIES = 3;
 
     private long bytes;
 
@@ -44,6 +48,7 @@ public final class ReplyBudget {
             throw tooLarge();
         }
         bytes += weight;
+        CallMemory.charge(COPIES * weight);
     }
 
     /** Returns a bulk string reply that is counted as in {@link #charge}. */

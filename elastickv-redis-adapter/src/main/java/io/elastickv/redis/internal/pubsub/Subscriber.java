@@ -155,6 +155,9 @@ public final class Subscriber {
     /** The total number of subscriptions in {@link #byName}. */
     private final AtomicInteger size = new AtomicInteger();
 
+    /** The memory that the subscriptions in {@link #byName} occupy. */
+    private long memoryBytes;
+
     /** Counts the waiting messages. Null until the first subscription is registered. */
     private volatile Backlog.@Nullable Account account;
 
@@ -174,6 +177,16 @@ public final class Subscriber {
     /** Returns the number of subscriptions of one kind. May be called from any thread. */
     public int count(Scope scope) {
         return of(scope).size();
+    }
+
+    /** Returns the memory that one subscription occupies. A parsed pattern can be far larger than its text. */
+    public static long memoryBytes(boolean pattern, int nameLength) {
+        return 512 + (pattern ? 40L : 2L) * nameLength;
+    }
+
+    /** Returns the memory that all subscriptions of the client occupy. */
+    public long memoryBytes() {
+        return memoryBytes;
     }
 
     /** Returns whether the client has a subscription. May be called from any thread. */
@@ -217,6 +230,7 @@ public final class Subscriber {
             entries.add(entry);
         }
         size.incrementAndGet();
+        memoryBytes += memoryBytes(scope == Scope.PATTERN, name.length());
         return entry;
     }
 
@@ -228,6 +242,7 @@ public final class Subscriber {
         Entry entry = of(scope).remove(name);
         if (entry != null) {
             size.decrementAndGet();
+            memoryBytes -= memoryBytes(scope == Scope.PATTERN, name.length());
         }
         return entry;
     }
@@ -300,6 +315,7 @@ public final class Subscriber {
         List.copyOf(entries).forEach(Entry::end);
         byName.values().forEach(Map::clear);
         size.set(0);
+        memoryBytes = 0;
     }
 
     /** Ends all subscriptions for good, because the connection has been closed. */

@@ -3,6 +3,7 @@ package io.elastickv.redis.internal.resp;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.internal.collection.HeapLimits;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +18,7 @@ public sealed interface Reply {
      * The maximum memory, in bytes (see {@link #weight}), of a reply that contains several values. The limit does not
      * apply to a reply with a single value, which may be as large as the store allows.
      */
-    long MAX_BYTES = 64L << 20;
+    long MAX_BYTES = Math.min(64L << 20, Math.max(17L << 20, HeapLimits.PAGE_BYTES));
 
     /** A placeholder that sends no bytes to the client. */
     record Nothing() implements Reply {}
@@ -68,6 +69,9 @@ public sealed interface Reply {
 
     /** An array of replies. */
     record Array(List<Reply> items) implements Reply {}
+
+    /** An array of strings that are already encoded, which saves an object for each string. See {@link StringArray}. */
+    record Encoded(int count, List<byte[]> chunks) implements Reply {}
 
     /** A set, written as an array in RESP2. */
     record Group(List<Reply> items) implements Reply {}
@@ -171,6 +175,12 @@ public sealed interface Reply {
         }
         if (this instanceof Push push) {
             return weightOf(push.items());
+        }
+        if (this instanceof Encoded encoded) {
+            return 32
+                    + encoded.chunks().stream()
+                            .mapToLong(chunk -> 32L + chunk.length)
+                            .sum();
         }
         if (this instanceof Simple simple) {
             return 32L + simple.line().length();

@@ -46,6 +46,9 @@ public final class ReplyWriter {
         } else if (reply instanceof Reply.Array array) {
             number('*', array.items().size());
             all(array.items(), resp3);
+        } else if (reply instanceof Reply.Encoded encoded) {
+            number('*', encoded.count());
+            encoded.chunks().forEach(this::bytes);
         } else if (reply instanceof Reply.Null none) {
             room(5).writeCharSequence(resp3 ? "_\r\n" : none.array() ? "*-1\r\n" : "$-1\r\n", UTF_8);
         } else if (reply instanceof Reply.Failure failure) {
@@ -111,13 +114,17 @@ public final class ReplyWriter {
 
     private void string(byte[] bytes) {
         number('$', bytes.length);
+        bytes(bytes);
+        end();
+    }
+
+    private void bytes(byte[] bytes) {
         if (bytes.length <= COPY_LIMIT_BYTES) {
             room(bytes.length + 2).writeBytes(bytes);
         } else {
             flush();
             sink.accept(Unpooled.wrappedBuffer(bytes));
         }
-        end();
     }
 
     private void verbatim(byte[] bytes, boolean resp3) {

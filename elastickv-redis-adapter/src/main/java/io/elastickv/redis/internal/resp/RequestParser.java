@@ -3,14 +3,15 @@ package io.elastickv.redis.internal.resp;
 import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Parses requests from a byte stream. A request is either an array of bulk strings or a line of text (an inline
  * command). The error messages match Redis's {@code networking.c}. Not thread-safe.
  *
- * <p>A client cannot make the parser allocate memory just by announcing a large length. The parser reads a string only
- * after all of the string's bytes have arrived.
+ * <p>A client cannot make the parser allocate memory just by announcing a large length. The parser allocates a string
+ * only after the string or its first 16 KiB have arrived, and only if its owner has room for the whole string.
  */
 public final class RequestParser {
 
@@ -21,22 +22,62 @@ public final class RequestParser {
     private static final int UNAUTHENTICATED_ARGUMENTS = 10;
     private static final int UNAUTHENTICATED_STRING_BYTES = 16384;
     private static final int OVERHEAD_PER_ARGUMENT_BYTES = 32;
+    /** The number of arguments that Redis accepted before version 7, and that the adapter accepts on a large heap. */
+    public static final int MAX_ARGUMENTS = 1024 * 1024;
+
+    /** From this many received bytes on, a string is collected in its own array instead of in the input buffer. */
+    private static final int LONG_STRING_BYTES = 16 * 1024;
+
+    private static final int FEW_ARGUMENTS = 16;
+
+    /** The memory that the sets and maps of a running command need for each of many arguments. */
+    private static final int RUNNING_ARGUMENT_BYTES = 224;
+
     private static final byte[][] EMPTY = new byte[0][];
 
     private final Limits limits;
+    private final LongPredicate room;
     private boolean authenticated = true;
 
     /** The number of strings still missing from the current array, or 0 if no array is being read. */
     private int missing;
 
     private int stringLength = -1;
+
+    /** The string that is arriving, of which {@link #filled} bytes have been read, or null. */
+    private byte @Nullable [] partial;
+
+    private int filled;
     private byte[][] arguments = EMPTY;
     private int count;
     private long requestBytes;
 
-    /** Creates a parser for a new stream. */
+    /** Creates a parser for a new stream, which always has room for a request within the limits. */
     public RequestParser(Limits limits) {
+        this(limits, bytes -> true);
+    }
+
+    /**
+     * Creates a parser for a new stream.
+     *
+     * @param room tells whether the current request may grow to a size. If not, {@link #next} returns null and asks
+     *     again when it is called next.
+     */
+    public RequestParser(Limits limits, LongPredicate room) {
         this.limits = limits;
+        this.room = room;
+    }
+
+    /** Returns the memory that a command needs while it runs, in addition to its arguments. */
+    public static long runningBytes(int arguments) {
+        return (long) Math.max(0, arguments - FEW_ARGUMENTS) * RUNNING_ARGUMENT_BYTES;
+    }
+
+    /** Drops the incomplete request of a stream that has ended. */
+    public void discard() {
+        missing = 0;
+        arguments = EMPTY;
+        partial = null;
     }
 
     /** Sets whether the client has authenticated. As in Redis, unauthenticated clients have lower size limits. */
@@ -91,8 +132,12 @@ public final class RequestParser {
             return false;
         }
         long length = number(in, in.readerIndex() + 1, in.readerIndex() + end);
-        if (length == NOT_A_NUMBER || length > limits.maxArguments()) {
+        if (length == NOT_A_NUMBER || length > MAX_ARGUMENTS) {
             throw new ProtocolException("invalid multibulk length");
+        }
+        if (length > limits.maxArguments()) {
+            throw new ProtocolException("invalid multibulk length: the server's heap allows " + limits.maxArguments()
+                    + " arguments; split the command, or increase the heap");
         }
         if (length > UNAUTHENTICATED_ARGUMENTS && !authenticated) {
             throw new ProtocolException("unauthenticated multibulk length");
@@ -131,18 +176,33 @@ public final class RequestParser {
             if (length > UNAUTHENTICATED_STRING_BYTES && !authenticated) {
                 throw new ProtocolException("unauthenticated bulk length");
             }
-            requestBytes += length + OVERHEAD_PER_ARGUMENT_BYTES;
-            if (requestBytes > limits.maxRequestBytes()) {
+            long grown = requestBytes + length + OVERHEAD_PER_ARGUMENT_BYTES;
+            if (grown > limits.maxRequestBytes()) {
                 throw new ProtocolException("too big request");
             }
+            if (!room.test(grown + runningBytes(count + 1))) {
+                return false;
+            }
+            requestBytes = grown;
             in.skipBytes(end + 2);
             stringLength = (int) length;
         }
-        if (in.readableBytes() < stringLength + 2) {
+        byte[] bytes = partial;
+        if (bytes == null) {
+            if (in.readableBytes() < Math.min(stringLength + 2, LONG_STRING_BYTES)) {
+                return false;
+            }
+            bytes = new byte[stringLength];
+            filled = 0;
+        }
+        int available = Math.min(stringLength - filled, in.readableBytes());
+        in.readBytes(bytes, filled, available);
+        filled += available;
+        if (in.readableBytes() < 2) {
+            partial = bytes;
             return false;
         }
-        byte[] bytes = new byte[stringLength];
-        in.readBytes(bytes);
+        partial = null;
         in.skipBytes(2);
         if (count == arguments.length) {
             arguments = Arrays.copyOf(arguments, Math.min(count * 2, count + missing));

@@ -1,6 +1,7 @@
 package io.elastickv.redis.internal.server;
 
 import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.memory.RequestMemory;
 import io.elastickv.redis.internal.resp.ProtocolException;
 import io.elastickv.redis.internal.resp.Reply;
 import io.elastickv.redis.internal.resp.ReplyWriter;
@@ -28,6 +29,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     private static final Logger LOG = LoggerFactory.getLogger(ClientConnection.class);
 
     private final RedisServer server;
+    private final RequestMemory.Account requests;
     private final RequestParser parser;
     private final UnparsedInput received = new UnparsedInput();
     private final StallDetector stalls;
@@ -47,7 +49,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
 
     ClientConnection(RedisServer server) {
         this.server = server;
-        this.parser = new RequestParser(server.parserLimits());
+        this.requests = server.requestMemory().newAccount(() -> execute(this::parse));
+        this.parser = new RequestParser(server.parserLimits(), requests::mayReceive);
         this.stalls = new StallDetector(server);
     }
 
@@ -59,7 +62,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
                 server.nextClientId(),
                 ctx.channel().remoteAddress(),
                 ctx.channel().localAddress(),
-                server.users(),
+                server,
                 this);
         session = client;
         authenticated(client.authenticated());
@@ -74,7 +77,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
                 server.units(),
                 this,
                 backlog,
-                server.requestMemory().newAccount(),
+                requests,
                 server.maxCallsPerClient(),
                 server.maxUnreadBytes());
         if (!server.admit(client)) {
@@ -92,6 +95,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
             in.release();
             return;
         }
+        stalls.received(in.readableBytes());
         received.append(in, ctx.alloc());
         parse();
     }
@@ -115,17 +119,26 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
             parsing = false;
         }
         if (commands.closing() || (disconnected && held == null && !isBusy(commands))) {
-            received.release();
+            dropInput();
         }
+        boolean inputFits = commands.kept().setInput(commands.waiting() ? received.size() : 0);
+        stalls.watchMemory(Objects.requireNonNull(context), requests);
         if (inputEnded) {
             endAfterReplies(commands);
         } else if (!disconnected) {
-            boolean room = held == null && (commands.waiting() ? canBufferMore() : !commands.full());
+            boolean room = held == null && (commands.waiting() ? canBufferMore(inputFits) : !commands.full());
             Objects.requireNonNull(context).channel().config().setAutoRead(room || commands.closing());
             if (commands.full()) {
                 stalls.scheduleCheck(Objects.requireNonNull(context), commands);
             }
         }
+    }
+
+    /** Drops the input that has not become a command, and releases its memory. */
+    private void dropInput() {
+        received.release();
+        parser.discard();
+        requests.received();
     }
 
     /** Returns whether the pipeline currently accepts no further command. */
@@ -135,25 +148,25 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
 
     /**
      * Returns whether the connection may keep reading input while a blocking command, such as {@code BLPOP}, is
-     * unfinished. The result is false once the buffered input exceeds {@code maxUnreadBytes}.
+     * unfinished. The result is false once the buffered input exceeds {@code maxUnreadBytes} or the adapter has no room
+     * for it.
      *
-     * <p>If the buffered input exceeds {@code maxUnreadBytes} and the blocking command is already waiting for data,
-     * this method closes the connection. Merely pausing the reading would be unsafe, because a connection that does not
-     * read cannot notice that its client has disconnected. The waiting command could then pop an element that nobody
-     * receives.
+     * <p>If the result is false and the blocking command is already waiting for data, this method closes the
+     * connection. Merely pausing the reading would be unsafe, because a connection that does not read cannot notice
+     * that its client has disconnected. The waiting command could then pop an element that nobody receives.
      */
-    private boolean canBufferMore() {
-        if (received.size() <= server.maxUnreadBytes()) {
+    private boolean canBufferMore(boolean inputFits) {
+        if (inputFits && received.size() <= server.maxUnreadBytes()) {
             return true;
         }
         Session client = Objects.requireNonNull(session);
         if (client.isBlocked()) {
             LOG.warn(
-                    "Redis client {} sent more than {} bytes while its blocking command was waiting, so its connection"
+                    "Redis client {} sent {} bytes while its blocking command was waiting, so its connection"
                             + " was closed. Use a separate connection for blocking commands, or increase"
-                            + " maxUnreadBytes.",
+                            + " maxUnreadBytes and the heap.",
                     client.remoteAddress(),
-                    server.maxUnreadBytes());
+                    received.size());
             kill();
         }
         return false;
@@ -192,7 +205,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
 
     private void endAfterReplies(CommandPipeline commands) {
         if (!disconnected && !commands.closing() && held == null && (received.isEmpty() || !isBusy(commands))) {
-            received.release(); // Any unparsed bytes are part of a command that can never be completed.
+            dropInput(); // Any unparsed bytes are part of a command that can never be completed.
             commands.closeAfterReplies();
         }
     }
@@ -285,15 +298,17 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
             backlog.close();
         }
         if (pipeline != null) {
+            pipeline.kept().close();
             // Execute the commands that were already received, because a client may disconnect without waiting for
             // replies.
+
             pipeline.writeReplies();
             if (!pipeline.closing()) {
                 resume();
             }
         }
-        if (pipeline == null || pipeline.closing()) {
-            received.release();
+        if (pipeline == null || pipeline.closing() || (received.isEmpty() && held == null)) {
+            dropInput();
         }
         if (writer != null) {
             writer.discard();

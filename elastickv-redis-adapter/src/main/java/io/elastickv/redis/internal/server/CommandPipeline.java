@@ -12,10 +12,13 @@ import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.CommandUnits;
 import io.elastickv.redis.internal.command.Exec;
 import io.elastickv.redis.internal.command.Handler;
+import io.elastickv.redis.internal.command.Lookups;
 import io.elastickv.redis.internal.command.Permissions;
 import io.elastickv.redis.internal.command.Statistics;
+import io.elastickv.redis.internal.memory.RequestMemory;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
+import io.elastickv.redis.internal.resp.RequestParser;
 import java.util.ArrayDeque;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -54,9 +57,6 @@ final class CommandPipeline {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(CommandPipeline.class);
-    /** The bytes of memory that one command in the pipeline occupies, not counting the arguments and the reply. */
-    private static final int CALL_BYTES = 128;
-
     private final CommandTable table;
     private final Statistics statistics;
     private final Session client;
@@ -64,6 +64,7 @@ final class CommandPipeline {
     private final Connection connection;
     private final ReplyBacklog backlog;
     private final RequestMemory.Account requests;
+    private final KeptMemory kept;
     private final int maxCalls;
     private final long maxBytes;
 
@@ -112,12 +113,21 @@ final class CommandPipeline {
         this.connection = connection;
         this.backlog = backlog;
         this.requests = requests;
+        this.kept = new KeptMemory(client, requests);
         this.maxCalls = maxCalls;
         this.maxBytes = maxBytes;
     }
 
     ClientState client() {
         return client;
+    }
+
+    ReplyBacklog backlog() {
+        return backlog;
+    }
+
+    KeptMemory kept() {
+        return kept;
     }
 
     CommandRunner runner() {
@@ -137,6 +147,7 @@ final class CommandPipeline {
                 || heldBytes > (client.authenticated() ? maxBytes : OutputLimits.UNAUTHENTICATED_HELD_BYTES)
                 || (unfinished > 0 && unfinished * expectedReplyBytes > maxBytes)
                 || requests.mustWait()
+                || backlog.hasManyArrived()
                 || backlog.mustWait();
     }
 
@@ -177,7 +188,12 @@ final class CommandPipeline {
             call.fail(error);
         }
         heldBytes += call.requestBytes();
-        requests.add(call.requestBytes());
+        // A blocking command may never finish, so no other command may wait for its memory.
+        boolean blocking = waiting == call && !(call.handler instanceof Exec);
+        call.runningBytes = blocking ? 0 : call.requestBytes() + RequestParser.runningBytes(arguments.length);
+        requests.add(call.runningBytes);
+        requests.received();
+        kept.addCall(call.keptBytes);
         draining = wasDraining;
     }
 
@@ -224,6 +240,7 @@ final class CommandPipeline {
             Permissions.check(client, spec, arguments);
             client.subscriber().checkAllowed(spec);
             Bytes[] keys = spec.keysOf(call);
+            kept.check(kept.of(spec, call));
             if (client.multi().takes(spec)) {
                 client.multi().add(spec, call, call.requestBytes());
                 call.queued = true;
@@ -238,15 +255,19 @@ final class CommandPipeline {
             }
             throw client.multi().refused(arguments[0], error);
         }
+        long transactionBytes = client.multi().memoryBytes();
         Handler handler = spec.handler(call);
         CommandSpec.Order order = spec.order();
         call.handler = handler;
         if (BlockingCall.mayWait(call, spec)) {
+            kept.check(KeptMemory.ofBlocking(call));
+            call.keptBytes = KeptMemory.ofBlocking(call);
             waiting = call;
         }
         if (handler instanceof Exec exec) {
             call.keys = exec.keys();
             call.hold(exec.bytes());
+            call.keptBytes = transactionBytes;
             order = exec.order();
             if (client.database() != call.database()) {
                 // The transaction has run a SELECT, which is undone if the transaction fails. The database of the
@@ -312,11 +333,11 @@ final class CommandPipeline {
         }
         call.done = true;
         unfinished--;
-        long weight = reply.weight();
-        call.replyBytes = CALL_BYTES + weight;
+
         heldReplyBytes += call.replyBytes;
-        backlog.add(reply, call.replyBytes);
-        expectedReplyBytes = Math.max(weight, expectedReplyBytes - (expectedReplyBytes >> 4));
+        backlog.add(call.replyBytes);
+        expectedReplyBytes =
+                Math.max(call.replyBytes - ReplyBacklog.CALL_BYTES, expectedReplyBytes - (expectedReplyBytes >> 4));
         count(call, reply);
         if (waiting == call) {
             waiting = null;
@@ -330,7 +351,8 @@ final class CommandPipeline {
             }
         }
         long requestBytes = call.release();
-        requests.add(-requestBytes);
+        requests.add(-call.runningBytes);
+        kept.addCall(-call.keptBytes);
         heldBytes += call.replyBytes - requestBytes;
     }
 
@@ -347,6 +369,7 @@ final class CommandPipeline {
         } else {
             spec.statistics().ended(reply instanceof Reply.Failure);
             spec.statistics().took(call.nanos());
+            Lookups.countReply(statistics, spec, call.size(), reply);
         }
     }
 

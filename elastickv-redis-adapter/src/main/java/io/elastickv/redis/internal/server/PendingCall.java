@@ -57,7 +57,15 @@ final class PendingCall extends Call {
     /** Whether the call must not be combined with other calls. */
     boolean separate;
 
+    /** The memory of the call and its reply. Set together with {@link #reply}. */
     long replyBytes;
+
+    /** The bytes that the call has added to the adapter's unfinished commands. */
+    long runningBytes;
+
+    /** The bytes that the call has added to the connection's {@link KeptMemory}. */
+    long keptBytes;
+
     boolean started;
     /** Whether the command was rejected on arrival. */
     boolean refused;
@@ -182,7 +190,8 @@ final class PendingCall extends Call {
     @Override
     public void reply(Reply value) {
         if (reply == null) {
-            reply = value;
+            replyBytes = ReplyBacklog.CALL_BYTES + value.weight();
+            reply = pipeline.backlog().arrived(value, replyBytes);
             nanos = started ? System.nanoTime() - startNanos : 0;
             pipeline.ended(this);
         }

@@ -7,6 +7,8 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.internal.MessageBus;
 import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.api.internal.SlotScans;
+import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.blocking.BlockedClients;
 import io.elastickv.redis.internal.blocking.BlockingCall;
@@ -16,7 +18,10 @@ import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.CommandUnits;
 import io.elastickv.redis.internal.command.Commands;
 import io.elastickv.redis.internal.command.Server;
+import io.elastickv.redis.internal.command.ServerMode;
 import io.elastickv.redis.internal.command.Statistics;
+import io.elastickv.redis.internal.memory.ReplyMemory;
+import io.elastickv.redis.internal.memory.RequestMemory;
 import io.elastickv.redis.internal.resp.Reply;
 import io.elastickv.redis.internal.resp.RequestParser;
 import io.elastickv.redis.internal.script.ScriptLimits;
@@ -72,6 +77,7 @@ public final class RedisServer implements Server, AutoCloseable {
     public record Config(
             String host,
             int port,
+            ServerMode mode,
             @Nullable String advertisedHost,
             int advertisedPort,
             @Nullable Bytes password,
@@ -104,7 +110,7 @@ public final class RedisServer implements Server, AutoCloseable {
     private final AtomicBoolean closed = new AtomicBoolean();
     private final RefusalLog refusals = new RefusalLog(System::nanoTime);
     private final RequestMemory requestMemory =
-            new RequestMemory(Runtime.getRuntime().maxMemory() / 16);
+            new RequestMemory(Runtime.getRuntime().maxMemory() / 16, HeapLimits.FREE_BYTES / 4);
     private final ReplyMemory replyMemory;
     private final ExecutorService blocking;
     /**
@@ -131,11 +137,16 @@ public final class RedisServer implements Server, AutoCloseable {
     public RedisServer(ElastickvNode node, Config config) {
         this.node = node;
         this.config = config;
+        if (config.mode() == ServerMode.CLUSTER && SlotScans.find(node).isEmpty()) {
+            throw new IllegalArgumentException("mode = CLUSTER: needs the node that Elastickv created, not a wrapper");
+        }
         if (config.tls() != null) {
             config.tls().check();
         }
         this.handshakes = new Semaphore(Math.max(BACKLOG, config.maxClients()));
-        this.replyMemory = new ReplyMemory(config.maxTotalUnreadBytes(), System::nanoTime);
+        this.replyMemory = config.maxTotalUnreadBytes() == ReplyMemory.HEAP.maxBytes()
+                ? ReplyMemory.HEAP
+                : new ReplyMemory(config.maxTotalUnreadBytes(), System::nanoTime);
         this.table = Commands.table(this);
         AdapterThreads threads = new AdapterThreads(node.name());
         this.blocking = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
@@ -193,6 +204,7 @@ public final class RedisServer implements Server, AutoCloseable {
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
                 .childOption(ChannelOption.MESSAGE_SIZE_ESTIMATOR, HeapRegion.SIZES)
+                .childOption(ChannelOption.RCVBUF_ALLOCATOR, UnparsedInput.readSizes(config.maxClients()))
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
@@ -324,6 +336,11 @@ public final class RedisServer implements Server, AutoCloseable {
     @Override
     public long maxUnreadBytes() {
         return config.maxUnreadBytes();
+    }
+
+    @Override
+    public ServerMode mode() {
+        return config.mode();
     }
 
     @Override

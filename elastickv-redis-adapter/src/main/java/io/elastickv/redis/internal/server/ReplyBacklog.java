@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.server;
 
+import io.elastickv.redis.internal.memory.ReplyMemory;
 import io.elastickv.redis.internal.resp.Reply;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -8,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +27,14 @@ final class ReplyBacklog {
     /** Applications may configure their logging by name, so the warning uses the logger of the connection. */
     private static final Logger LOG = LoggerFactory.getLogger(ClientConnection.class);
 
+    /** The bytes of memory that one command in the pipeline occupies, not counting the arguments and the reply. */
+    static final int CALL_BYTES = 128;
+
+    private static final long MAX_ARRIVED_BYTES = 1 << 20;
+
+    private static final Reply DROPPED =
+            Reply.error("ERR the reply was dropped, because the connection is being closed");
+
     /** How long commands wait for a client that reads nothing. */
     private static final long PATIENCE_MILLIS = 1000;
 
@@ -37,6 +47,9 @@ final class ReplyBacklog {
 
     /** The large replies that have been written to the channel since the last call of {@link #report}. */
     private final List<Reply> written = new ArrayList<>();
+
+    /** The large replies that have arrived, but that the event loop has not taken over yet. */
+    private final AtomicLong arrivedBytes = new AtomicLong();
 
     private long smallBytes;
     private long reportedSmallBytes;
@@ -54,16 +67,38 @@ final class ReplyBacklog {
         this.resume = resume;
     }
 
-    /** Counts the reply of a completed command. {@code bytes} is the memory that the command and its reply occupy. */
-    void add(Reply reply, long bytes) {
+    /**
+     * Counts a large reply as soon as it exists, because a busy event loop may take the reply over much later. May be
+     * called from any thread.
+     *
+     * @param bytes the memory that the command and its reply occupy
+     * @return the reply, or a short substitute if the client will never receive the reply
+     */
+    Reply arrived(Reply reply, long bytes) {
+        if (bytes < ReplyMemory.LARGE_BYTES) {
+            return reply;
+        }
+        arrivedBytes.addAndGet(bytes);
+        return memory.add(account, reply) ? reply : DROPPED;
+    }
+
+    /**
+     * Returns whether the event loop should take over the replies that have arrived before it accepts more commands.
+     */
+    boolean hasManyArrived() {
+        return arrivedBytes.get() > MAX_ARRIVED_BYTES;
+    }
+
+    /** Takes over a reply that has {@link #arrived}. */
+    void add(long bytes) {
         if (bytes < ReplyMemory.LARGE_BYTES) {
             smallBytes += bytes;
         } else {
-            memory.add(account, reply);
+            arrivedBytes.addAndGet(-bytes);
         }
     }
 
-    /** Records that a reply has left the pipeline. The arguments must be those that were passed to {@link #add}. */
+    /** Records that a reply has left the pipeline. The arguments must be those that were passed to {@link #arrived}. */
     void written(Reply reply, long bytes) {
         if (bytes < ReplyMemory.LARGE_BYTES) {
             smallBytes -= bytes;
@@ -133,7 +168,7 @@ final class ReplyBacklog {
         memory.close(account);
     }
 
-    /** Closes the connection. Unlike the other methods, this method may be called from any thread. */
+    /** Closes the connection. This method may be called from any thread. */
     private void disconnectLater() {
         try {
             ctx.executor().execute(this::disconnect);
@@ -144,8 +179,10 @@ final class ReplyBacklog {
 
     private void disconnect() {
         if (ctx.channel().isActive()) {
+            server.statistics().evictedClients.increment();
             LOG.warn(
-                    "The unread replies of all Redis clients exceeded {} bytes, so the connection of client {} was"
+                    "The unread replies of all Redis clients exceeded {} bytes, including the replies being"
+                            + " built, so the connection of client {} was"
                             + " closed, which had gone longest without reading a whole reply. Read replies sooner,"
                             + " request less data at a time, or increase the heap.",
                     memory.maxBytes(),

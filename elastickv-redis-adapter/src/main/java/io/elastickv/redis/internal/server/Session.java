@@ -6,10 +6,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.elastickv.api.internal.MessageBus.Scope;
 import io.elastickv.redis.internal.acl.Account;
 import io.elastickv.redis.internal.acl.User;
-import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.command.ClientState;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.Multi;
+import io.elastickv.redis.internal.command.Server;
 import io.elastickv.redis.internal.pubsub.Subscriber;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -42,7 +42,7 @@ final class Session implements ClientState {
     private final long id;
     private final SocketAddress remote;
     private final SocketAddress local;
-    private final Users users;
+    private final Server server;
     private final Control control;
     private final Subscriber subscriber;
     private final long createdNanos = System.nanoTime();
@@ -62,12 +62,12 @@ final class Session implements ClientState {
     private ReplyMode replies = ReplyMode.ON;
     private boolean skipping;
 
-    Session(long id, SocketAddress remote, SocketAddress local, Users users, Control control) {
+    Session(long id, SocketAddress remote, SocketAddress local, Server server, Control control) {
         this.id = id;
         this.remote = remote;
         this.local = local;
-        this.users = users;
-        this.account = users.anonymous();
+        this.server = server;
+        this.account = server.users().anonymous();
         this.control = control;
         this.subscriber = new Subscriber(this, control);
     }
@@ -101,6 +101,11 @@ final class Session implements ClientState {
         if (spec != null) {
             lastCommand = spec.fullName();
         }
+    }
+
+    @Override
+    public Server server() {
+        return server;
     }
 
     @Override
@@ -248,7 +253,7 @@ final class Session implements ClientState {
         flags = "";
         replies = ReplyMode.ON;
         multi.discard();
-        account(users.anonymous());
+        account(server.users().anonymous());
     }
 
     @Override

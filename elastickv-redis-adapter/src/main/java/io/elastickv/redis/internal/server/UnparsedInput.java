@@ -2,12 +2,27 @@ package io.elastickv.redis.internal.server;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.RecvByteBufAllocator;
 import org.jspecify.annotations.Nullable;
 
 /** The bytes that a client has sent and that have not been parsed yet. Used only on the connection's event loop. */
 final class UnparsedInput {
 
+    private static final int MIN_READ_BYTES = 4 * 1024;
+    private static final int MAX_READ_BYTES = 64 * 1024;
+
     private @Nullable ByteBuf received;
+
+    /**
+     * Chooses the size of a read from a socket. Each waiting connection may keep one read, so the size follows the
+     * heap.
+     */
+    static RecvByteBufAllocator readSizes(int maxClients) {
+        long share = Runtime.getRuntime().maxMemory() / 4 / maxClients;
+        return new AdaptiveRecvByteBufAllocator(
+                64, 2048, (int) Math.max(MIN_READ_BYTES, Math.min(MAX_READ_BYTES, share)));
+    }
 
     /**
      * Appends received bytes to the unparsed input. The input accumulates on the heap, because in many containers the

@@ -244,6 +244,15 @@ public final class Topology {
         return self;
     }
 
+    /** Returns the slots that the local node leads or, if the node is reported as a replica, that its master leads. */
+    public List<SlotRange> listedSlots() {
+        String master = self.master().orElse(self.id());
+        return nodes.stream()
+                .filter(node -> node.id().equals(master))
+                .flatMap(node -> node.slots().stream())
+                .toList();
+    }
+
     /** Returns all nodes whose adapter address is known, including the local node. */
     public List<Node> nodes() {
         return nodes;

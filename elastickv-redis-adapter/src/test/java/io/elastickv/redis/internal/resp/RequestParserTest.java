@@ -140,7 +140,7 @@ class RequestParserTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "*1025|invalid multibulk length",
+                "*1048577|invalid multibulk length",
                 "*x|invalid multibulk length",
                 "*01|invalid multibulk length",
                 "*1_$1048577|invalid bulk length",

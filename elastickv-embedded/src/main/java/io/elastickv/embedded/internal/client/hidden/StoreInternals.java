@@ -4,8 +4,11 @@ import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
+import io.elastickv.api.SlotRange;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.api.internal.SlotScans;
+import io.elastickv.embedded.internal.client.RequiredVersion;
 import io.elastickv.embedded.internal.client.ScanCalls;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.function.NodeFunctions;
@@ -17,8 +20,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Implements {@link NodeInternals} with a node's store and functions. Thread-safe. */
-public final class StoreInternals implements NodeInternals {
+/** Implements {@link NodeInternals} and {@link SlotScans} with a node's store and functions. Thread-safe. */
+public final class StoreInternals implements NodeInternals, SlotScans {
     private static final int KEYS_PER_DELETE = 500;
 
     private final Store store;
@@ -42,6 +45,16 @@ public final class StoreInternals implements NodeInternals {
     }
 
     @Override
+    public boolean isFourthVersionActive() {
+        return store.isActive(ClusterVersion.FOURTH);
+    }
+
+    @Override
+    public CompletableFuture<?> awaitFourthVersion() {
+        return RequiredVersion.await(store, ClusterVersion.FOURTH);
+    }
+
+    @Override
     public CompletableFuture<@Nullable Void> awaitChange(Bytes key, long version) {
         return waits.await(key, version);
     }
@@ -59,6 +72,16 @@ public final class StoreInternals implements NodeInternals {
     @Override
     public CompletableFuture<ScanPage> scan(byte space, ScanCursor cursor, int limit) {
         return Futures.guarded(() -> store.future(ScanCalls.scan(space, cursor, limit)));
+    }
+
+    @Override
+    public CompletableFuture<Long> size(byte space, List<SlotRange> slots) {
+        return Futures.guarded(() -> store.future(ScanCalls.size(space, slots)));
+    }
+
+    @Override
+    public CompletableFuture<ScanPage> scan(byte space, List<SlotRange> slots, ScanCursor cursor, int limit) {
+        return Futures.guarded(() -> store.future(ScanCalls.scan(space, slots, cursor, limit)));
     }
 
     @Override

@@ -1,4 +1,4 @@
-package io.elastickv.redis.internal.server;
+package io.elastickv.redis.internal.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,5 +1,6 @@
-package io.elastickv.redis.internal.server;
+package io.elastickv.redis.internal.memory;
 
+import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
@@ -11,22 +12,29 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the memory that the unread replies of all clients of an adapter occupy. If the total exceeds the limit, the
- * clients that have waited longest without taking a reply are disconnected. Thread-safe.
+ * Limits the memory that the replies of all clients occupy, both the unread replies and those that {@link WorkMemory}
+ * is building. If the total exceeds the limit, the clients that have waited longest without taking a reply are
+ * disconnected. Thread-safe.
  *
  * <p>Many replies can share one array, for example if several clients read the same key. A large array therefore counts
  * only once. Otherwise, clients would be disconnected although their replies occupy almost no memory.
  */
-final class ReplyMemory {
+public final class ReplyMemory {
 
     /** The size from which a reply is counted on its own, and from which a shared array counts only once. */
-    static final int LARGE_BYTES = 16 * 1024;
+    public static final int LARGE_BYTES = 16 * 1024;
+
+    /**
+     * The instance that the adapters of this JVM share. Values are copied on their way, so half of the heap is too
+     * much.
+     */
+    public static final ReplyMemory HEAP = new ReplyMemory(Runtime.getRuntime().maxMemory() / 3, System::nanoTime);
 
     /** How long a client may take to read a reply before {@link #whenRoomFor} no longer waits for the client. */
     private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** The unread replies of one client. The fields are guarded by the {@code ReplyMemory}. */
-    static final class Account {
+    public static final class Account {
         private final Runnable disconnect;
         /** The number of times that each large array occurs in the client's replies. */
         private final IdentityHashMap<byte[], Integer> arrays = new IdentityHashMap<>(2);
@@ -37,7 +45,7 @@ final class ReplyMemory {
         private long sinceNanos;
 
         /** @param disconnect closes the client's connection. The action may run on any thread and must not block. */
-        Account(Runnable disconnect) {
+        public Account(Runnable disconnect) {
             this.disconnect = disconnect;
         }
     }
@@ -55,19 +63,23 @@ final class ReplyMemory {
     private final List<WaitingRead> waiting = new ArrayList<>();
 
     private long totalBytes;
+
+    /** The memory of the replies that are being built, which is not part of {@link #totalBytes}. */
+    private long workBytes;
+
     private volatile boolean scarce;
 
-    ReplyMemory(long maxBytes, LongSupplier nanoTime) {
+    public ReplyMemory(long maxBytes, LongSupplier nanoTime) {
         this.maxBytes = maxBytes;
         this.nanoTime = nanoTime;
     }
 
-    long maxBytes() {
+    public long maxBytes() {
         return maxBytes;
     }
 
     /** Returns whether more than half of the limit is in use. */
-    boolean isScarce() {
+    public boolean isScarce() {
         return scarce;
     }
 
@@ -78,7 +90,7 @@ final class ReplyMemory {
      *
      * <p>The future may complete while this object is locked, so the caller must build the reply in another task.
      */
-    synchronized CompletableFuture<Boolean> whenRoomFor(long bytes) {
+    public synchronized CompletableFuture<Boolean> whenRoomFor(long bytes) {
         if (hasRoomFor(bytes)) {
             return CompletableFuture.completedFuture(true);
         }
@@ -92,23 +104,54 @@ final class ReplyMemory {
         return room.completeOnTimeout(false, leftNanos, TimeUnit.NANOSECONDS);
     }
 
-    /** Counts a large reply until {@link #remove} is called. */
-    void add(Account account, Reply reply) {
+    /** Counts a large reply until {@link #remove} is called. Returns false if the account is closed. */
+    public boolean add(Account account, Reply reply) {
         change(account, reply, 1);
+        synchronized (this) {
+            return !account.closed;
+        }
+    }
+
+    /** Returns whether another reply of the given size fits without disconnecting a client. */
+    synchronized boolean fits(long bytes) {
+        return totalBytes + workBytes + bytes <= maxBytes;
+    }
+
+    /**
+     * Counts memory for building replies, and disconnects slow readers if necessary. A negative number of bytes
+     * releases memory.
+     */
+    synchronized void adjustWork(long bytes) {
+        workBytes += bytes;
+        if (bytes > 0) {
+            // If a client's commands run concurrently, maxUnreadBytes does not stop the commands that have already
+            // started.
+            disconnectSlowest(totalBytes > maxBytes ? 0 : 1);
+            totalChanged();
+        }
+    }
+
+    /** Unread replies can always use a quarter of the limit, so that a large command disconnects no prompt reader. */
+    private void disconnectSlowest(int sparedAccounts) {
+        while (totalBytes > Math.max(maxBytes / 4, maxBytes - workBytes) && accounts.size() > sparedAccounts) {
+            Account slowest = accounts.iterator().next();
+            close(slowest);
+            slowest.disconnect.run();
+        }
     }
 
     /** Stops counting a large reply. */
-    void remove(Account account, Reply reply) {
+    public void remove(Account account, Reply reply) {
         change(account, reply, -1);
     }
 
     /** Counts memory that no other reply shares. A negative number of bytes releases memory. */
-    void adjust(Account account, long bytes) {
+    public void adjust(Account account, long bytes) {
         change(account, List.of(), Math.abs(bytes), Long.signum(bytes));
     }
 
     /** Releases everything in an account, and ignores later changes of the account. */
-    synchronized void close(Account account) {
+    public synchronized void close(Account account) {
         account.closed = true;
         account.arrays.keySet().forEach(array -> share(array, -1));
         account.arrays.clear();
@@ -152,17 +195,13 @@ final class ReplyMemory {
             account.sinceNanos = nanoTime.getAsLong();
         }
         // A single client is limited by maxUnreadBytes instead, so that every reply can be read on its own.
-        while (totalBytes > maxBytes && accounts.size() > 1) {
-            Account slowest = accounts.iterator().next();
-            close(slowest);
-            slowest.disconnect.run();
-        }
+        disconnectSlowest(1);
         totalChanged();
     }
 
     private void share(byte[] array, int sign) {
         if (count(arrays, array, sign)) {
-            totalBytes += (long) sign * array.length;
+            totalBytes += sign * HeapLimits.ofArray(array.length);
         }
     }
 

@@ -1,0 +1,17 @@
+package io.elastickv.redis.internal.command;
+
+/** How an adapter presents itself to clients. The public enum {@code RedisAdapter.Mode} describes the modes. */
+public enum ServerMode {
+    STANDALONE,
+    CLUSTER,
+    HYBRID;
+
+    /** Answers the commands that exist only in Redis Cluster while the adapter is in standalone mode. */
+    static final Handler NO_CLUSTER =
+            call -> call.fail(new CommandException("ERR This instance has cluster support disabled"));
+
+    /** Returns the name of the mode in the replies of {@code INFO} and {@code HELLO}. */
+    String redisName() {
+        return this == STANDALONE ? "standalone" : "cluster";
+    }
+}
