@@ -36,6 +36,7 @@ final class Applying {
     private long index;
     private long term;
     private boolean readingLog;
+    private List<LogEntry> fromLog = List.of();
 
     Applying(
             RaftCore core,
@@ -75,8 +76,15 @@ final class Applying {
 
     /** Applies a bounded number of committed entries, and returns whether more entries could be applied immediately. */
     boolean some() {
+        List<LogEntry> read = fromLog;
+        fromLog = List.of();
         if (core.stateLost()) {
-            return false; // The next entry is compacted, so a snapshot must be installed first.
+            return false; // A snapshot must be installed first.
+        }
+        // The entries are outdated if a snapshot was installed during the read.
+        if (!read.isEmpty() && read.get(0).index() == index + 1) {
+            checkTerms(read);
+            apply(read);
         }
         long budget = MAX_ENTRIES_PER_ITERATION;
         while (index < commitIndex && budget > 0 && !readingLog) {
@@ -103,15 +111,12 @@ final class Applying {
     }
 
     /**
-     * Applies the entries that were read from the log. An empty list is ignored. For example, the list is empty if a
-     * snapshot replaced the entries during the read.
+     * Keeps the entries that were read from the log for the next call of {@link #some}. Applying the entries here would
+     * report an error of the state machine as a failure of the Raft core.
      */
     private void read(List<LogEntry> entries) {
         readingLog = false;
-        if (!entries.isEmpty() && entries.get(0).index() == index + 1) {
-            checkTerms(entries);
-            apply(entries);
-        }
+        fromLog = entries;
     }
 
     private void checkTerms(List<LogEntry> entries) {

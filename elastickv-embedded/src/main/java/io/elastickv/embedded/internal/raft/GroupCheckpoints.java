@@ -9,14 +9,15 @@ import io.elastickv.embedded.internal.raft.core.Effects.FetchSnapshot;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Coordinates a group's checkpoints and incoming snapshots. At most one checkpoint is written at a time, and at most
- * one snapshot is fetched at a time. A fetched snapshot is installed only while no checkpoint is being written. This
- * class is used only on the group's event loop.
+ * one snapshot is fetched at a time. A fetched snapshot is loaded only while no checkpoint is being written. This class
+ * is used only on the group's event loop.
  */
 public final class GroupCheckpoints {
 
@@ -25,13 +26,20 @@ public final class GroupCheckpoints {
     private static final long LONGEST_RETRY_NANOS = 5_000_000_000L;
     private static final long NEVER = Long.MIN_VALUE;
 
+    /** How far the installation of the fetched snapshot has got. */
+    private enum Stage {
+        FETCHED,
+        LOADING,
+        LOADED
+    }
+
     private final int groupId;
     private final EventLoop loop;
     private final GroupSnapshots snapshots;
     private final Answers answers;
     private final Runnable onChange;
 
-    /** The retained checkpoints, newest first. */
+    /** The retained checkpoints, newest first. The state machine has applied all entries that they cover. */
     private List<Snapshot> kept;
 
     /** The checkpoint that {@link #keepOnlyNewest} has last found to be intact, or null. */
@@ -40,6 +48,7 @@ public final class GroupCheckpoints {
     private long bytesSinceNewest;
     private @Nullable Capture writing;
     private @Nullable Incoming incoming;
+    private Stage stage = Stage.FETCHED;
     private long fetches;
     private int fetchFailures;
     private long retryAtNanos = NEVER;
@@ -102,7 +111,7 @@ public final class GroupCheckpoints {
         writing = capture;
         long coveredBytes = bytesSinceNewest;
         try {
-            background.execute(() -> write(capture, coveredBytes, callback));
+            background.execute(() -> write(capture, index, coveredBytes, callback));
         } catch (RuntimeException | Error e) { // The task was rejected, or no thread could be created.
             capture.close();
             writing = null;
@@ -111,9 +120,13 @@ public final class GroupCheckpoints {
     }
 
     /** Writes the checkpoint. Runs on a background thread. */
-    private void write(Capture capture, long coveredBytes, CheckpointCallback callback) {
+    private void write(Capture capture, long index, long coveredBytes, CheckpointCallback callback) {
         try {
-            List<Snapshot> now = capture.write();
+            // A snapshot may have been fetched during the write. The log must not be compacted up to that snapshot,
+            // because the state machine may still need the entries before it.
+            List<Snapshot> now = capture.write().stream()
+                    .filter(stored -> stored.index() <= index)
+                    .toList();
             capture.close();
             loop.executeUnlessEnded(() -> written(now, coveredBytes, callback));
         } catch (RuntimeException | Error e) {
@@ -212,7 +225,9 @@ public final class GroupCheckpoints {
     private void fetched(Incoming one) {
         Incoming other = incoming;
         if (closed
-                || (other != null && other.snapshot().index() >= one.snapshot().index())) {
+                || (other != null
+                        && (stage != Stage.FETCHED
+                                || other.snapshot().index() >= one.snapshot().index()))) {
             one.close();
             return;
         }
@@ -220,6 +235,8 @@ public final class GroupCheckpoints {
             other.close();
         }
         incoming = one;
+        stage = Stage.FETCHED;
+        retryAtNanos = NEVER;
         onChange.run();
     }
 
@@ -256,10 +273,63 @@ public final class GroupCheckpoints {
         return true;
     }
 
-    /** Returns a fetched snapshot that can be installed, or null. The caller takes ownership of the snapshot. */
+    // ---- installing a snapshot
+
+    /**
+     * Starts to load the fetched snapshot, if there is one and no checkpoint is being written. A snapshot that is
+     * refused or cannot be loaded counts as a failed fetch; see {@link #retryDue}.
+     *
+     * @param givesUpState is asked if loading {@linkplain Incoming#discardsState discards the state}, and decides
+     *     whether the group gives up its state for the snapshot
+     */
+    public void loadIfFetched(Predicate<Snapshot> givesUpState) {
+        Incoming fetched = incoming;
+        if (fetched == null || stage != Stage.FETCHED || writing != null) {
+            return;
+        }
+        if (fetched.discardsState() && !givesUpState.test(fetched.snapshot())) {
+            drop(fetched);
+            return;
+        }
+        stage = Stage.LOADING;
+        fetched.load(new GroupSnapshots.LoadCallback() {
+            @Override
+            public void loaded() {
+                loop.executeUnlessEnded(() -> {
+                    if (!closed) {
+                        stage = Stage.LOADED;
+                        onChange.run();
+                    }
+                });
+            }
+
+            @Override
+            public void failed(Throwable cause) {
+                loop.executeUnlessEnded(() -> loadFailed(fetched, cause));
+            }
+        });
+    }
+
+    private void loadFailed(Incoming fetched, Throwable cause) {
+        if (!closed) {
+            drop(fetched);
+            LOG.warn(
+                    "{}: the fetched snapshot could not be loaded and will be fetched again: {}",
+                    GroupName.of(groupId),
+                    cause.toString());
+        }
+    }
+
+    private void drop(Incoming fetched) {
+        incoming = null;
+        fetched.close();
+        retryLater();
+    }
+
+    /** Returns a loaded snapshot that can be installed, or null. The caller takes ownership of the snapshot. */
     public @Nullable Incoming takeIncoming() {
-        if (writing != null) {
-            return null; // The checkpoint in progress still refers to the current state.
+        if (stage != Stage.LOADED) {
+            return null;
         }
         Incoming taken = incoming;
         incoming = null;

@@ -50,8 +50,8 @@ public interface GroupSnapshots {
     List<Snapshot> keepOnly(Snapshot newest);
 
     /**
-     * Starts fetching a snapshot from the replica on {@code node}. The snapshot is made durable locally and prepared
-     * for installation. This method is called on the group's event loop and does not block.
+     * Starts fetching a snapshot from the replica on {@code node}. The snapshot is made durable locally, but is not
+     * loaded. This method is called on the group's event loop and does not block.
      *
      * @param leastIndex the lowest log index that the snapshot must reach. The other replica has compacted its log up
      *     to this index, so it can no longer send those entries.
@@ -83,7 +83,8 @@ public interface GroupSnapshots {
          * Writes this copy-on-write view of the state as a durable checkpoint. This method blocks and must therefore
          * run on a background thread. Call this method at most once.
          *
-         * @return the retained checkpoints, newest first, including the new checkpoint
+         * @return the stored checkpoints, newest first. The list includes the new checkpoint, and may begin with a
+         *     fetched snapshot that has not been installed.
          * @throws RuntimeException if the checkpoint cannot be written; the existing checkpoints remain intact
          */
         List<Snapshot> write();
@@ -108,10 +109,17 @@ public interface GroupSnapshots {
         void failed(Throwable cause);
     }
 
-    /**
-     * A fetched snapshot that is durable locally and has been loaded into memory, but has not replaced the state
-     * machine's current state yet.
-     */
+    /** Receives the outcome of {@link Incoming#load}, exactly once and on any thread. */
+    interface LoadCallback {
+
+        /** Called when the snapshot is in memory and can be installed. */
+        void loaded();
+
+        /** Called if the snapshot could not be loaded. */
+        void failed(Throwable cause);
+    }
+
+    /** A fetched snapshot that is durable locally, but has not replaced the state machine's state yet. */
     interface Incoming extends AutoCloseable {
 
         /** Returns the description of the snapshot. */
@@ -121,10 +129,21 @@ public interface GroupSnapshots {
         Configuration configuration();
 
         /**
-         * Replaces the state machine's state with the snapshot. This method is called on the group's event loop and
-         * takes only microseconds.
+         * Returns whether {@link #load} discards the state machine's state, because the node has no memory for two
+         * states. The group must then neither apply entries nor serve reads until it has installed a snapshot.
+         */
+        boolean discardsState();
+
+        /**
+         * Starts to load the snapshot into memory. This method is called at most once, on the group's event loop, and
+         * does not block.
+         */
+        void load(LoadCallback callback);
+
+        /**
+         * Makes the loaded snapshot the state machine's state. This method is called on the group's event loop.
          *
-         * @throws RuntimeException if the snapshot cannot be installed; the previous state remains in place
+         * @throws RuntimeException if the snapshot cannot be installed; the state machine is then unchanged
          */
         void install();
 

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,8 +51,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Some failures stop the replica permanently. Examples are an exception in {@link StateMachine#apply}, an exception
  * in the Raft core, and a failure to write or read the log. A stopped replica neither votes nor acknowledges entries. A
- * failure to write a checkpoint or to fetch a snapshot does not stop the replica, which continues with its current
- * state.
+ * failure to write a checkpoint or to fetch a snapshot does not stop the replica.
  */
 public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker {
 
@@ -72,6 +72,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
     private final ProposalQueue proposals;
     private final PendingReads reads;
     private final LongConsumer requestReadIndex;
+    private final Predicate<Snapshot> givesUpState;
     private final Applying applying;
     private final GroupCheckpoints checkpoints;
     private final LeaderPreference preference;
@@ -125,6 +126,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
         this.proposals = new ProposalQueue(answers);
         this.reads = new PendingReads(answers);
         this.requestReadIndex = core::read;
+        this.givesUpState = snapshot -> core.discardStateFor(snapshot.index());
         this.checkpoints = new GroupCheckpoints(
                 groupId,
                 loop,
@@ -483,6 +485,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
                 reads.submit(requestReadIndex, loop.nowNanos());
             }
             carryOutAll(batch);
+            checkpoints.loadIfFetched(givesUpState);
             Incoming incoming = checkpoints.takeIncoming();
             if (incoming != null) {
                 // Install a received snapshot only after the call above has queued the Raft core's pending log writes.
@@ -508,7 +511,9 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
                 loop.markDirty(this);
             }
             clock.observe(stateMachine.logTimeMillis(), loop.nowMillis(), loop.nowNanos());
-            reads.serve(applying.index());
+            if (!core.stateLost()) {
+                reads.serve(applying.index());
+            }
             freeze.settle(loop.nowNanos(), core.lastIndex(), applying.index(), core.term());
             hintReachable();
             publisher.publish();

@@ -16,6 +16,7 @@ import io.elastickv.embedded.internal.raft.ReadCallback;
 import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.shard.StateDiscardedException;
 import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -234,6 +235,9 @@ public final class ShardEndpoint {
         QueryResult result;
         try {
             result = work.get();
+        } catch (StateDiscardedException e) {
+            reply.refused(ProposalCallback.Refusal.FAILED, null); // The caller asks another replica.
+            return;
         } catch (RuntimeException e) {
             LOG.warn("{}: a query failed", GroupName.of(group.groupId()), e);
             reply.refused(ProposalCallback.Refusal.FAILED, null);

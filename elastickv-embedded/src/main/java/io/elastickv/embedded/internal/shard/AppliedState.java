@@ -38,6 +38,9 @@ final class AppliedState {
 
     private volatile @Nullable PartialCopy copy;
 
+    /** Whether this instance is a {@link #placeholder}. Set before the instance is published. */
+    private boolean placeholder;
+
     /**
      * Whether this {@code AppliedState} has started its own journal of the store's recent changes. The store may still
      * hold a journal from an earlier {@code AppliedState}, and this instance must not use that journal.
@@ -72,6 +75,22 @@ final class AppliedState {
         this.executor = new ServiceExecutor(
                 epoch, owned, this.store, system, new CommandExecutor(epoch, owned, store, system, meter));
         this.queries = new QueryExecutor(epoch, owned, store, system, meter);
+    }
+
+    /**
+     * Returns a state that has the same slots as this state, but no data. The placeholder stands in while a snapshot is
+     * loading, and must not be used to answer queries or to apply commands.
+     */
+    AppliedState placeholder(SessionLimits limits) {
+        ShardStore empty = owned.isEmpty() ? store.newEmpty(0, 0) : store.newEmpty(owned.first(), owned.last());
+        AppliedState next =
+                new AppliedState(epoch, owned, empty, new SessionTable(limits), meter, versionOffset, null, null);
+        next.placeholder = true;
+        return next;
+    }
+
+    boolean isPlaceholder() {
+        return placeholder;
     }
 
     /** Returns the progress of a merge that is copying slots into the store, or null if there is no such merge. */

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -136,7 +137,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
             throw new IllegalStateException(
                     "shard " + shardId + ": cannot apply entry " + index + " after entry " + appliedIndex.getPlain());
         }
-        AppliedState present = state;
+        AppliedState present = completeState();
         try {
             long begin = meter.beginApply();
             CommandResult result = apply(present, index, CommandCodec.decode(envelope));
@@ -286,7 +287,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      * entry that is modified, and fails if these old versions need more memory than {@code bound} allows.
      */
     public StateCapture beginCapture(CaptureBound bound) {
-        return state.beginCapture(appliedIndex.getPlain(), bound);
+        return completeState().beginCapture(appliedIndex.getPlain(), bound);
     }
 
     /**
@@ -341,6 +342,41 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         if (old.given != null) {
             discard(old.given.store(), why, background);
         }
+    }
+
+    /**
+     * Gives up the current state, so that a snapshot can be loaded without memory for two states. Until a state is
+     * installed, commands, queries and captures fail with {@link StateDiscardedException}. The applied index and the
+     * owned slots stay as they are. Must be called on the apply thread.
+     *
+     * @return a task that frees the memory of the old state. The task blocks until the readers of that state have
+     *     finished, and the caller must run the task.
+     */
+    public Runnable discardState() {
+        // The task must drop its reference to the old state, because the caller may keep the task during the load.
+        AtomicReference<@Nullable AppliedState> old = new AtomicReference<>(state);
+        AppliedState placeholder = state.placeholder(limits);
+        state.endCapture("the state was discarded in order to load a snapshot");
+        replaceState(placeholder);
+        return () -> {
+            AppliedState unused = old.getAndSet(null);
+            if (unused != null) {
+                unused.close();
+            }
+        };
+    }
+
+    /** Returns whether the state has been discarded and not replaced yet. May be called from any thread. */
+    public boolean isStateDiscarded() {
+        return state.isPlaceholder();
+    }
+
+    private AppliedState completeState() {
+        AppliedState present = state;
+        if (present.isPlaceholder()) {
+            throw new StateDiscardedException(shardId);
+        }
+        return present;
     }
 
     /** Returns the current state. */
@@ -582,7 +618,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
 
     /** Returns the reserved off-heap memory in bytes. May be called from any thread. */
     public long offHeapBytes() {
-        return read(present -> present.store.offHeapBytes());
+        return state.store.offHeapBytes();
     }
 
     /**
@@ -590,7 +626,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      */
     <T> T read(Function<AppliedState, T> read) {
         while (true) {
-            AppliedState present = state;
+            AppliedState present = completeState();
             try {
                 return read.apply(present);
             } catch (SlotMovedException e) {

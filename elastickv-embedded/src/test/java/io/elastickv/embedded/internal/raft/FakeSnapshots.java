@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.raft;
 
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -25,12 +26,12 @@ public final class FakeSnapshots implements GroupSnapshots {
     final Set<String> following = new HashSet<>();
     final List<Snapshot> kept = new ArrayList<>();
     final List<Configuration> configurations = new ArrayList<>();
-    final List<Fetch> fetches = new ArrayList<>();
+    public final List<Fetch> fetches = new ArrayList<>();
     int openCaptures;
     int cancelled;
 
     /** A fetch that the replica requested. */
-    record Fetch(String node, long leastIndex, FetchCallback callback) {}
+    public record Fetch(String node, long leastIndex, FetchCallback callback) {}
 
     @Override
     public Capture capture(long index, long term, Configuration configuration) {
@@ -49,6 +50,7 @@ public final class FakeSnapshots implements GroupSnapshots {
                     throw writeFailure;
                 }
                 kept.add(0, new Snapshot(index, term, 100, 7));
+                kept.sort(Comparator.comparing(Snapshot::index).reversed());
                 while (kept.size() > retained) {
                     kept.remove(kept.size() - 1);
                 }
@@ -100,15 +102,19 @@ public final class FakeSnapshots implements GroupSnapshots {
     }
 
     /** A snapshot at {@code index} that was received from another replica. */
-    static final class Arrived implements Incoming {
+    public static final class Arrived implements Incoming {
 
         private final Snapshot snapshot;
         private final Configuration configuration;
         private final Runnable onInstall;
-        boolean installed;
-        boolean closed;
+        public boolean discardsState;
+        public boolean installed;
+        public boolean closed;
 
-        Arrived(long index, long term, Configuration configuration, Runnable onInstall) {
+        /** If the snapshot discards the state, the test ends the load through this callback. */
+        public @Nullable LoadCallback loading;
+
+        public Arrived(long index, long term, Configuration configuration, Runnable onInstall) {
             this.snapshot = new Snapshot(index, term, 100, 7);
             this.configuration = configuration;
             this.onInstall = onInstall;
@@ -122,6 +128,19 @@ public final class FakeSnapshots implements GroupSnapshots {
         @Override
         public Configuration configuration() {
             return configuration;
+        }
+
+        @Override
+        public boolean discardsState() {
+            return discardsState;
+        }
+
+        @Override
+        public void load(LoadCallback callback) {
+            loading = callback;
+            if (!discardsState) {
+                callback.loaded();
+            }
         }
 
         @Override

@@ -686,6 +686,22 @@ class ReplicaGroupTest {
         }
     }
 
+    @Test
+    void aFailureOfTheStateMachineIsNotBlamedOnTheCoreIfTheEntryCameFromTheLog() {
+        try (ReplicaFixture replica = new ReplicaFixture(
+                directory, config -> withSmallCache(config), options -> options, "n1", "n1", "n2", "n3")) {
+            replica.receive("n2", append(1, 0, 0, 0, command(1, 1, "a"), command(2, 1, "b"), command(3, 1, "c")));
+            replica.manual.runUntil(() -> replica.hasSent("n2", AppendResponse.class)
+                    && replica.lastSent("n2", AppendResponse.class).matchIndex() == 3);
+            replica.onApply = () -> {
+                throw new IllegalStateException("cannot apply");
+            };
+            replica.receive("n2", append(1, 3, 1, 3));
+            replica.manual.runUntil(() -> replica.group.status().failed());
+            assertThat(replica.failures).containsExactly("the replica failed: cannot apply");
+        }
+    }
+
     private static RaftConfig withSmallCache(RaftConfig config) {
         return new RaftConfig(
                 config.self(),

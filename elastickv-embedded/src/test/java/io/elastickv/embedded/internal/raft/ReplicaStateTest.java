@@ -394,6 +394,87 @@ class ReplicaStateTest {
     }
 
     @Test
+    void aSnapshotThatIsStoredButNotInstalledIsNotAKeptCheckpoint() {
+        try (ReplicaFixture replica = three()) {
+            replica.receive("n2", append(1, 0, 0, 1, command(1, 1, "a")));
+            replica.manual.runUntil(() -> replica.applied.size() == 1);
+            replica.manual.run(() -> replica.group.checkpoint(background::add, checkpoint("own")));
+            replica.snapshots.kept.add(new Snapshot(12, 1, 100, 7));
+            replica.manual.run(background.get(0));
+
+            keepOnlyNewest(replica, "verified");
+            replica.manual.run(() -> replica.group.compact(true));
+
+            assertThat(replica.failures).isEmpty();
+            assertThat(recorded).first().isEqualTo("own saved 1 of term 1");
+            assertThat(replica.group.status().checkpoints()).containsExactly(new Snapshot(1, 1, 100, 7));
+        }
+    }
+
+    private static Arrived discardingState(long index) {
+        Arrived state = new Arrived(index, 1, THREE, () -> {});
+        state.discardsState = true;
+        return state;
+    }
+
+    @Test
+    void aReplicaThatDiscardedItsStateNeitherAppliesNorReadsNorCampaignsUntilItHasASnapshot() {
+        try (ReplicaFixture replica = behind()) {
+            Arrived state = discardingState(12);
+            arrives(replica, state);
+            assertThat(replica.group.status().stateLost()).isTrue();
+
+            replica.receive("n2", append(1, 0, 0, 1, command(1, 1, "a")));
+            replica.manual.run(() -> replica.group.read(replica.outcomes.read("r")));
+            RaftMessage.ReadIndexRequest asked = replica.awaitSent("n2", RaftMessage.ReadIndexRequest.class);
+            replica.receive("n2", new RaftMessage.ReadIndexResponse(1, asked.context(), 0, 0, true));
+            replica.manual.advance(Duration.ofSeconds(10));
+            assertThat(replica.applied).isEmpty();
+            assertThat(replica.outcomes.recorded()).isEmpty();
+            assertThat(replica.hasSent("n3", RaftMessage.PreVoteRequest.class)).isFalse();
+
+            replica.manual.run(state.loading::loaded);
+            assertThat(replica.group.status().stateLost()).isFalse();
+            assertThat(replica.group.status().appliedIndex()).isEqualTo(12);
+            assertThat(replica.outcomes.recorded()).containsExactly("r ready");
+        }
+    }
+
+    @Test
+    void aReplicaThatCannotLoadASnapshotFetchesAnotherEvenIfTheNextLeaderHasTheEntries() {
+        try (ReplicaFixture replica = behind()) {
+            Arrived state = discardingState(12);
+            arrives(replica, state);
+            replica.manual.run(() -> state.loading.failed(new IOException("too many open files")));
+            replica.manual.advance(Duration.ofMillis(400));
+            replica.receive("n3", append(2, 0, 0, 1, command(1, 1, "a")));
+            replica.manual.advance(Duration.ofMillis(400));
+
+            assertThat(state.closed).isTrue();
+            assertThat(replica.applied).isEmpty();
+            assertThat(replica.snapshots.fetches)
+                    .last()
+                    .extracting(FakeSnapshots.Fetch::node)
+                    .isEqualTo("n3");
+            assertThat(replica.failures).isEmpty();
+        }
+    }
+
+    @Test
+    void aReplicaDoesNotDiscardItsStateForALateSnapshot() {
+        try (ReplicaFixture replica = behind()) {
+            replica.receive("n2", append(1, 0, 0, 2, command(1, 1, "a"), command(2, 1, "b")));
+            replica.manual.runUntil(() -> replica.applied.size() == 2);
+            Arrived state = discardingState(2);
+            arrives(replica, state);
+
+            assertThat(state.loading).isNull();
+            assertThat(state.closed).isTrue();
+            assertThat(replica.group.status().stateLost()).isFalse();
+        }
+    }
+
+    @Test
     void aSnapshotThatArrivesAfterCloseIsReleased() {
         try (ReplicaFixture replica = behind()) {
             replica.manual.run(replica.group::close);

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
 import io.elastickv.embedded.internal.node.checkpoint.Checkpointer;
 import io.elastickv.embedded.internal.node.checkpoint.SnapshotFetcher;
+import io.elastickv.embedded.internal.node.checkpoint.SnapshotRooms;
 import io.elastickv.embedded.internal.node.checkpoint.SnapshotServer;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.SteppedLoop;
@@ -94,7 +95,8 @@ final class SimProcess {
                 (peer, method, payload, timeout, callback) ->
                         Rpc.call(this, simulation.node(peer), method, payload, timeout, callback),
                 this::after,
-                this::nanos);
+                this::nanos,
+                SnapshotRooms.everyOtherTimeFull());
         pace = new DutyCycle(this::nanos, unused -> {});
         checkpointer = new Checkpointer(
                 log,

@@ -62,7 +62,8 @@ public interface ReplicatedState {
 
     /**
      * Fetches the newest checkpoint of another node, makes the checkpoint durable, and replaces the state with it. Only
-     * one installation runs at a time. The returned future must complete even if the other node dies.
+     * one installation runs at a time. If the other node dies, the returned future must fail, unless the old state is
+     * gone. In that case, the implementation must keep trying until it has installed a checkpoint.
      *
      * <p>The protocol delivers no entries while a snapshot is being installed. If the installation succeeds, delivery
      * continues with the entry after the returned position. If it fails, the old state must still be intact, and

@@ -118,7 +118,7 @@ public final class JGroupsReplica implements CheckpointedReplica {
                 .toList();
         this.checkpoints = new GroupCheckpoints(GROUP_ID, loop, snapshots, answers, usable, 0, this::scheduleStep);
         this.checkpointRequests = new ReplicaCheckpoints(checkpoints, snapshots, applier, scheduleCheckpoint);
-        this.published = new PublishedStatus(applier, checkpoints, log, listener);
+        this.published = new PublishedStatus(applier, checkpoints, checkpointRequests::isStateDiscarded, log, listener);
         this.events = new ProtocolEvents(this, recovery, applier, proposals, checkpointRequests);
     }
 
@@ -329,7 +329,7 @@ public final class JGroupsReplica implements CheckpointedReplica {
     // ---- the work of one loop iteration
 
     private void tick(long nowNanos) {
-        handle(() -> checkpointRequests.tick(nowNanos));
+        handle(() -> checkpointRequests.tick(nowNanos, raftStatus));
     }
 
     /** Schedules {@link #step} to run after the tasks of this loop iteration. */
@@ -365,14 +365,16 @@ public final class JGroupsReplica implements CheckpointedReplica {
             checkpoints.applied(applier.step());
             raft().applied(applier.index());
         }
-        checkpointRequests.installIfFetched();
+        checkpointRequests.installIfFetched(raftStatus);
         clock.observe(machine.logTimeMillis(), loop.wallMillis(), nowNanos);
         lastClockMillis = clockMillis();
         if (!stopped) {
             published.update(raftStatus, protocol == null ? 0 : protocol.commitIndex());
         }
         recovery.applied(applier.index());
-        reads.serve(applier.index());
+        if (!checkpointRequests.isStateDiscarded()) {
+            reads.serve(applier.index());
+        }
         // The caller of freeze() has paused new proposals, and is waiting until this leader has applied its whole log.
         // Notify that caller only when no further entries can arrive. For that, the leader must have applied an entry
         // of its own term, and must know the outcome of every batch that it has proposed.

@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
 import io.elastickv.embedded.internal.node.checkpoint.Checkpointer;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.checkpoint.SnapshotFetcher;
+import io.elastickv.embedded.internal.node.checkpoint.SnapshotMemory;
 import io.elastickv.embedded.internal.node.checkpoint.SnapshotServer;
 import io.elastickv.embedded.internal.node.replica.LocalShard;
 import io.elastickv.embedded.internal.node.replica.NodeCheckpoints;
@@ -56,7 +57,8 @@ public final class JGroupsShard implements LocalShard, AutoCloseable {
                 GROUP_ID,
                 machine,
                 directory,
-                new SnapshotFetcher(context.rpc()::call, threads::after, System::nanoTime),
+                new SnapshotFetcher(
+                        context.rpc()::call, threads::after, System::nanoTime, SnapshotMemory.of(context.config())),
                 threads.background(),
                 storage.checkpoints().retained(),
                 pace,

@@ -166,6 +166,16 @@ final class LogSnapshots implements GroupSnapshots {
         }
 
         @Override
+        public boolean discardsState() {
+            return incoming.discardsState();
+        }
+
+        @Override
+        public void load(LoadCallback callback) {
+            incoming.load(callback);
+        }
+
+        @Override
         public void install() {
             incoming.install();
             applier.installed(point, machine.appliedIndex());

@@ -12,6 +12,7 @@ import io.elastickv.jgroupsraft.internal.protocol.Members;
 import io.elastickv.jgroupsraft.internal.protocol.RaftStatus;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 
 /**
  * Publishes the replica's status to other threads, and reports leader and member changes to the listener. Except for
@@ -21,6 +22,7 @@ final class PublishedStatus {
 
     private final Applier applier;
     private final GroupCheckpoints checkpoints;
+    private final BooleanSupplier stateDiscarded;
     private final GroupLog log;
     private final GroupListener listener;
 
@@ -28,9 +30,15 @@ final class PublishedStatus {
     private Configuration configuration = Configuration.EMPTY;
     private volatile ReplicaStatus status;
 
-    PublishedStatus(Applier applier, GroupCheckpoints checkpoints, GroupLog log, GroupListener listener) {
+    PublishedStatus(
+            Applier applier,
+            GroupCheckpoints checkpoints,
+            BooleanSupplier stateDiscarded,
+            GroupLog log,
+            GroupListener listener) {
         this.applier = applier;
         this.checkpoints = checkpoints;
+        this.stateDiscarded = stateDiscarded;
         this.log = log;
         this.listener = listener;
         this.status = describe(RaftStatus.INITIAL, 0, false);
@@ -79,7 +87,7 @@ final class PublishedStatus {
                 firstIndex,
                 checkpoints.kept(),
                 checkpoints.bytesSinceNewest(),
-                applier.index() < firstIndex - 1,
+                applier.index() < firstIndex - 1 || stateDiscarded.getAsBoolean(),
                 false);
     }
 }

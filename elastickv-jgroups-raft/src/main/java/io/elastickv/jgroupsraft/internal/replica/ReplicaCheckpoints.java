@@ -6,10 +6,12 @@ import io.elastickv.embedded.internal.raft.GroupSnapshots.Incoming;
 import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.core.Effects.FetchSnapshot;
+import io.elastickv.jgroupsraft.internal.protocol.RaftStatus;
 import io.elastickv.jgroupsraft.internal.protocol.SnapshotPoint;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +28,7 @@ final class ReplicaCheckpoints {
 
     private record Request(long index, CompletableFuture<Long> written) {}
 
-    private record Installation(long minIndex, CompletableFuture<SnapshotPoint> installed) {}
+    private record Installation(String source, long minIndex, CompletableFuture<SnapshotPoint> installed) {}
 
     private final GroupCheckpoints checkpoints;
     private final LogSnapshots snapshots;
@@ -34,6 +36,7 @@ final class ReplicaCheckpoints {
     private final Runnable scheduleCheckpoint;
     private final ArrayDeque<Request> requests = new ArrayDeque<>();
     private @Nullable Installation installation;
+    private boolean stateDiscarded;
 
     /**
      * Creates an instance.
@@ -49,17 +52,31 @@ final class ReplicaCheckpoints {
     }
 
     /**
-     * Does the periodic work. If a requested checkpoint has not been written yet, this method asks for it again. If
-     * fetching a snapshot has failed, this method reports the failure once the retry delay has elapsed.
+     * Does the periodic work. If a requested checkpoint has not been written yet, this method asks for it again. If a
+     * snapshot could not be fetched or loaded, this method handles the failure once the retry delay has elapsed.
      */
-    void tick(long nowNanos) {
+    void tick(long nowNanos, RaftStatus raft) {
         Request oldest = requests.peek();
         if (oldest != null && oldest.index <= applier.index()) {
             scheduleCheckpoint.run();
         }
-        if (checkpoints.retryDue(nowNanos)) {
+        if (!checkpoints.retryDue(nowNanos)) {
+            return;
+        }
+        Installation wanted = installation;
+        if (wanted != null && stateDiscarded) {
+            // After a reported failure, the protocol would deliver entries again, and could make this node the leader.
+            // Neither is possible without a state, so the installation continues until it succeeds.
+            String source = Objects.requireNonNullElse(raft.leader(), wanted.source);
+            checkpoints.fetch(new FetchSnapshot(source, wanted.minIndex));
+        } else {
             failInstallation(new IOException("the snapshot could not be fetched or installed"));
         }
+    }
+
+    /** Returns whether the replica has discarded its state in order to load a snapshot. */
+    boolean isStateDiscarded() {
+        return stateDiscarded;
     }
 
     /** Completes {@code written} when a checkpoint contains all entries that have been received so far. */
@@ -140,24 +157,32 @@ final class ReplicaCheckpoints {
     /** Starts to fetch a snapshot that contains at least the entry at {@code minIndex}. */
     void fetch(String source, long minIndex, CompletableFuture<SnapshotPoint> installed) {
         failInstallation(new IOException("another snapshot has been requested"));
-        installation = new Installation(minIndex, installed);
+        installation = new Installation(source, minIndex, installed);
         checkpoints.fetch(new FetchSnapshot(source, minIndex));
     }
 
     /**
-     * Replaces the state with a fetched snapshot. Does nothing if no snapshot has been fetched, or if some received
-     * entries have not been applied yet.
+     * Starts to load a fetched snapshot, or installs a loaded snapshot. Does nothing while some received entries have
+     * not been applied.
      */
-    void installIfFetched() {
-        Incoming incoming = applier.hasWork() ? null : checkpoints.takeIncoming();
+    void installIfFetched(RaftStatus raft) {
+        if (applier.hasWork()) {
+            return;
+        }
+        Installation wanted = installation;
+        checkpoints.loadIfFetched(snapshot -> {
+            boolean usable = wanted != null && snapshot.index() >= wanted.minIndex && !raft.leading();
+            stateDiscarded |= usable;
+            return usable;
+        });
+        Incoming incoming = checkpoints.takeIncoming();
         if (incoming == null) {
             return;
         }
         try (incoming) {
-            Installation wanted = installation;
             Snapshot snapshot = incoming.snapshot();
             if (wanted == null || snapshot.index() < wanted.minIndex) {
-                failInstallation(new IOException("the fetched snapshot is too old"));
+                checkpoints.retryLater(); // The snapshot was fetched for an earlier request.
                 return;
             }
             try {
@@ -168,6 +193,7 @@ final class ReplicaCheckpoints {
                 return;
             }
             checkpoints.installed(snapshot);
+            stateDiscarded = false;
             installation = null;
             wanted.installed.complete(new SnapshotPoint(applier.index(), applier.term(), applier.members()));
         }

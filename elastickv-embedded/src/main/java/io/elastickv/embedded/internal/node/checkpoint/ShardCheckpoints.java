@@ -3,9 +3,9 @@ package io.elastickv.embedded.internal.node.checkpoint;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.node.base.TrackedExecutor;
+import io.elastickv.embedded.internal.placement.plan.Footprint;
 import io.elastickv.embedded.internal.raft.GroupSnapshots;
 import io.elastickv.embedded.internal.raft.core.Configuration;
-import io.elastickv.embedded.internal.shard.LoadedState;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.StateCapture;
 import io.elastickv.embedded.internal.storage.ShardStore;
@@ -43,7 +43,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     private static final long NOTEWORTHY_BYTES = 1 << 20;
 
     /** The approximate size of an entry's lengths, version and expiry time in a checkpoint. */
-    private static final long ENTRY_OVERHEAD_BYTES = 12;
+    static final long ENTRY_OVERHEAD_BYTES = 12;
 
     private final int group;
     private final ShardStateMachine machine;
@@ -65,7 +65,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     /**
      * Creates the checkpoint manager of a replica.
      *
-     * @param background writes fetched snapshots and deletes obsolete checkpoints
+     * @param background writes and loads fetched snapshots, and deletes obsolete checkpoints
      * @param retained the number of checkpoints to keep
      * @param pace throttles the writing of the replica's own checkpoints
      * @param nanos the monotonic clock
@@ -170,7 +170,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
             try {
                 CheckpointManifest manifest = directory.write(held, term, configuration, pace.begin());
                 markSound();
-                directory.retain(retained);
+                directory.retainUpTo(manifest.index(), retained);
                 done = true;
                 figures.wrote(manifest.totalBytes());
                 if (manifest.totalBytes() >= NOTEWORTHY_BYTES) {
@@ -266,7 +266,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         if (Arrays.equals(manifest.configuration(), Configuration.EMPTY.encode())) {
             // This checkpoint does not list the group's members. Keep the older checkpoints, because a recovery must
             // take the members from an older checkpoint.
-            directory.retain(retained);
+            directory.retainUpTo(manifest.index(), retained);
         } else {
             directory.deleteBefore(manifest.index());
         }
@@ -278,8 +278,15 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     public void fetch(String node, long leastIndex, FetchCallback callback) {
         SnapshotFetcher.Callback told = new SnapshotFetcher.Callback() {
             @Override
-            public void fetched(LoadedState state) {
-                callback.fetched(new Fetched(state));
+            public void fetched(CheckpointManifest manifest, boolean fitsBeside, Runnable release) {
+                callback.fetched(new FetchedSnapshot(
+                        machine,
+                        directory,
+                        manifest,
+                        fitsBeside,
+                        ShardCheckpoints.this::later,
+                        () -> installed(manifest),
+                        release));
             }
 
             @Override
@@ -299,8 +306,12 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
             return;
         }
         cancelFetch();
-        fetch = fetcher.fetch(
-                node, group, leastIndex, directory, background, manifest -> machine.load(directory, manifest), told);
+        fetch = fetcher.fetch(node, group, leastIndex, directory, background, this::footprint, told);
+    }
+
+    private Footprint footprint() {
+        ShardStore store = machine.store();
+        return new Footprint(store.size(), Math.max(0, store.dataBytes()), Math.max(0, store.indexBytes()));
     }
 
     @Override
@@ -312,45 +323,18 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         }
     }
 
-    private final class Fetched implements Incoming {
+    private void installed(CheckpointManifest manifest) {
+        markSound();
+        figures.installed(manifest.totalBytes());
+        later(() -> deleteUnusableBefore(manifest.index()));
+    }
 
-        private final LoadedState state;
-
-        Fetched(LoadedState state) {
-            this.state = state;
-        }
-
-        @Override
-        public Snapshot snapshot() {
-            return ShardCheckpoints.snapshot(state.manifest());
-        }
-
-        @Override
-        public Configuration configuration() {
-            return Configuration.decode(state.manifest().configuration());
-        }
-
-        @Override
-        public void install() {
-            machine.install(state, this::later);
-            markSound();
-            figures.installed(state.manifest().totalBytes());
-            long index = state.manifest().index();
-            later(() -> deleteUnusableBefore(index));
-        }
-
-        private void later(Runnable task) {
-            try {
-                background.execute(task);
-            } catch (RejectedExecutionException e) {
-                LOG.debug("the node is closing", e);
-                task.run(); // The old state must be freed even when the node is closing.
-            }
-        }
-
-        @Override
-        public void close() {
-            state.close();
+    private void later(Runnable task) {
+        try {
+            background.execute(task);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("the node is closing", e);
+            task.run(); // The old state must be freed even when the node is closing.
         }
     }
 

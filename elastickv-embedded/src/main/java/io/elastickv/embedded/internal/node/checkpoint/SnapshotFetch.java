@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.node.checkpoint;
 
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.shard.LoadedState;
+import io.elastickv.embedded.internal.placement.plan.Footprint;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,10 +25,10 @@ import org.slf4j.LoggerFactory;
  * One snapshot transfer from another node, the source. The transfer has these steps:
  *
  * <ul>
- *   <li>Open a checkpoint on the source.
+ *   <li>Open a checkpoint on the source, and reserve memory for it.
  *   <li>Read the checkpoint in chunks, with a few requests in flight, and write the chunks to the local checkpoint
  *       directory.
- *   <li>Commit the received files as a local checkpoint, and load that checkpoint.
+ *   <li>Commit the received files as a local checkpoint.
  * </ul>
  *
  * <p>After a lost connection, the fetch resumes without reading the received chunks again. Thread-safe. No thread
@@ -49,7 +50,7 @@ final class SnapshotFetch {
     private final int group;
     private final CheckpointDirectory directory;
     private final Executor background;
-    private final SnapshotFetcher.Loader loader;
+    private final Supplier<Footprint> current;
     private final long startedNanos;
 
     // All of the following fields are guarded by this.
@@ -76,7 +77,7 @@ final class SnapshotFetch {
             long leastIndex,
             CheckpointDirectory directory,
             Executor background,
-            SnapshotFetcher.Loader loader,
+            Supplier<Footprint> current,
             SnapshotFetcher.Callback callback) {
         this.host = host;
         this.source = source;
@@ -84,7 +85,7 @@ final class SnapshotFetch {
         this.leastIndex = leastIndex;
         this.directory = directory;
         this.background = background;
-        this.loader = loader;
+        this.current = current;
         this.callback = callback;
         this.startedNanos = host.nanos.getAsLong();
         this.progressNanos = startedNanos;
@@ -98,7 +99,7 @@ final class SnapshotFetch {
             begun = true;
             progressNanos = host.nanos.getAsLong();
             if (callback == null) {
-                host.ended();
+                host.ended(this);
                 return;
             }
         }
@@ -247,6 +248,7 @@ final class SnapshotFetch {
                 inFlight = 0;
                 incomplete = false;
                 progressNanos = host.nanos.getAsLong();
+                host.memory.reserveGrowth(this, footprint(what), current);
             }
             if (earlier != null && earlier != coming) {
                 earlier.abandon();
@@ -255,6 +257,13 @@ final class SnapshotFetch {
         } catch (IOException | RuntimeException e) {
             end(null, e);
         }
+    }
+
+    /** Estimates a snapshot's size in memory. A manifest does not list the indexes, so the current size stands in. */
+    private Footprint footprint(CheckpointManifest manifest) {
+        long dataBytes = manifest.totalBytes() - ShardCheckpoints.ENTRY_OVERHEAD_BYTES * manifest.keys();
+        return new Footprint(
+                manifest.keys(), Math.max(0, dataBytes), current.get().indexBytes());
     }
 
     // ---- reading
@@ -342,7 +351,7 @@ final class SnapshotFetch {
 
     // ---- completion
 
-    /** Verifies, commits and loads the snapshot after all chunks have arrived. Runs on a background thread. */
+    /** Verifies and commits the snapshot after all chunks have arrived. Runs on a background thread. */
     private void complete(int number) {
         StagedCheckpoint coming;
         String node;
@@ -379,22 +388,18 @@ final class SnapshotFetch {
             }
             closeLease(node, false);
             long committedNanos = host.nanos.getAsLong();
-            LoadedState loaded = loader.load(manifest);
-            long loadedNanos = host.nanos.getAsLong();
             double seconds = Math.max(1e-6, (receivedNanos - startedNanos) / 1e9);
             double megabytes = manifest.totalBytes() / 1e6;
             LOG.info(
-                    "{}: fetched the state as of entry {} from {}: {} MB in {} s, {} MB/s; checked in {} ms,"
-                            + " loaded in {} ms",
+                    "{}: fetched the state as of entry {} from {}: {} MB in {} s, {} MB/s; checked in {} ms",
                     GroupName.of(group),
                     manifest.index(),
                     node,
                     String.format("%.1f", megabytes),
                     String.format("%.2f", seconds),
                     String.format("%.1f", megabytes / seconds),
-                    (committedNanos - receivedNanos) / 1_000_000,
-                    (loadedNanos - committedNanos) / 1_000_000);
-            end(loaded, null);
+                    (committedNanos - receivedNanos) / 1_000_000);
+            end(manifest, null);
         } catch (IOException | RuntimeException | Error e) {
             end(null, e);
         }
@@ -420,7 +425,7 @@ final class SnapshotFetch {
         });
     }
 
-    private void end(@Nullable LoadedState loaded, @Nullable Throwable cause) {
+    private void end(@Nullable CheckpointManifest fetched, @Nullable Throwable cause) {
         SnapshotFetcher.Callback told;
         StagedCheckpoint rest;
         boolean counted;
@@ -431,18 +436,17 @@ final class SnapshotFetch {
             staged = null;
             counted = begun && told != null;
         }
-        if (counted) {
-            host.ended();
+        if (counted && fetched == null) {
+            host.ended(this);
         }
         if (rest != null) {
             background(() -> abandon(rest));
         }
         if (told == null) {
-            if (loaded != null) {
-                loaded.close();
-            }
-        } else if (loaded != null) {
-            told.fetched(loaded);
+            return;
+        }
+        if (fetched != null) {
+            told.fetched(fetched, host.memory.reserveSecondCopy(this, footprint(fetched)), () -> host.ended(this));
         } else {
             told.failed(cause == null ? new IOException("the snapshot transfer failed for an unknown reason") : cause);
         }

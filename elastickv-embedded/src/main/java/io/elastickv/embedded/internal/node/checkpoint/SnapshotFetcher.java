@@ -1,14 +1,14 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
 import io.elastickv.embedded.internal.node.base.Timer;
-import io.elastickv.embedded.internal.shard.LoadedState;
+import io.elastickv.embedded.internal.placement.plan.Footprint;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /** Fetches snapshots from other nodes and limits the number of concurrent transfers. Thread-safe. */
 public final class SnapshotFetcher {
@@ -26,14 +26,16 @@ public final class SnapshotFetcher {
         void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
     }
 
-    /** Loads a checkpoint from the local directory into memory. */
-    interface Loader {
-        LoadedState load(CheckpointManifest manifest) throws IOException;
-    }
-
     /** Receives the result of a fetch, exactly once and on any thread. */
     interface Callback {
-        void fetched(LoadedState state);
+        /**
+         * Called when the snapshot is stored and verified.
+         *
+         * @param fitsBeside whether the node has memory for both the snapshot and the replica's old state
+         * @param release must be run once, when the snapshot has been installed or dropped. Until then, the transfer
+         *     counts as running and keeps its memory reservation.
+         */
+        void fetched(CheckpointManifest manifest, boolean fitsBeside, Runnable release);
 
         void failed(Throwable cause);
     }
@@ -41,11 +43,13 @@ public final class SnapshotFetcher {
     final Calls calls;
     final Timer timer;
     final LongSupplier nanos;
+    final SnapshotMemory memory;
     private final ArrayDeque<SnapshotFetch> waiting = new ArrayDeque<>();
     private int running;
 
     /** Creates a fetcher. {@code nanos} is the monotonic clock. */
-    public SnapshotFetcher(Calls calls, Timer timer, LongSupplier nanos) {
+    public SnapshotFetcher(Calls calls, Timer timer, LongSupplier nanos, SnapshotMemory memory) {
+        this.memory = memory;
         this.calls = calls;
         this.timer = timer;
         this.nanos = nanos;
@@ -53,7 +57,7 @@ public final class SnapshotFetcher {
 
     /**
      * Starts fetching a snapshot, or queues the fetch if too many are running. The executor {@code background} writes
-     * the received files and then loads the snapshot from them.
+     * the received files. {@code current} measures the state that the snapshot will replace.
      */
     SnapshotFetch fetch(
             String node,
@@ -61,9 +65,10 @@ public final class SnapshotFetcher {
             long leastIndex,
             CheckpointDirectory directory,
             Executor background,
-            Loader loader,
+            Supplier<Footprint> current,
             Callback callback) {
-        SnapshotFetch fetch = new SnapshotFetch(this, node, group, leastIndex, directory, background, loader, callback);
+        SnapshotFetch fetch =
+                new SnapshotFetch(this, node, group, leastIndex, directory, background, current, callback);
         boolean now;
         synchronized (this) {
             now = running < MAX_RUNNING;
@@ -80,7 +85,8 @@ public final class SnapshotFetcher {
     }
 
     /** Records that a running fetch has ended, and starts the next queued fetch. */
-    void ended() {
+    void ended(SnapshotFetch fetch) {
+        memory.release(fetch);
         SnapshotFetch next;
         synchronized (this) {
             next = waiting.poll();

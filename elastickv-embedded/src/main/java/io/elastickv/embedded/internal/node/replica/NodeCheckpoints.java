@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
 import io.elastickv.embedded.internal.node.checkpoint.Checkpointer;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.checkpoint.SnapshotFetcher;
+import io.elastickv.embedded.internal.node.checkpoint.SnapshotMemory;
 import io.elastickv.embedded.internal.node.checkpoint.SnapshotServer;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.core.Configuration;
@@ -52,7 +53,8 @@ public final class NodeCheckpoints {
         this.log = log;
         this.threads = threads;
         this.shards = shards;
-        this.fetcher = new SnapshotFetcher(channel.rpc()::call, threads::after, System::nanoTime);
+        this.fetcher =
+                new SnapshotFetcher(channel.rpc()::call, threads::after, System::nanoTime, SnapshotMemory.of(config));
         this.checkpointer = new Checkpointer(
                 log,
                 () -> shards.values().stream().map(ShardHost::group).toList(),

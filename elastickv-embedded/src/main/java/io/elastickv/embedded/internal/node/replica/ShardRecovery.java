@@ -198,7 +198,7 @@ public final class ShardRecovery {
         if (loaded != null) {
             applied = loaded.index();
             appliedTerm = loaded.term();
-        } else if (splitIndex > 0 && log.firstIndex() <= splitIndex + 1) {
+        } else if (splitIndex > 0 && log.firstIndex() <= splitIndex + 1 && !machine.isStateDiscarded()) {
             applied = splitIndex;
             appliedTerm = SplitHost.FIRST_TERM;
         }
@@ -267,6 +267,12 @@ public final class ShardRecovery {
                 continue;
             }
             try {
+                if (machine.size() > 0) {
+                    // Free the state from the split first, because the node may have no memory for two states. That
+                    // state is the fallback for a damaged checkpoint, so verify the checkpoint before.
+                    checkpoints.verify(manifest);
+                    machine.discardState().run();
+                }
                 machine.install(machine.load(checkpoints, manifest), Runnable::run);
                 return manifest;
             } catch (IOException | RuntimeException e) {

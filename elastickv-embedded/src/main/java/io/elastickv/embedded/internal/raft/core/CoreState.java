@@ -47,6 +47,10 @@ final class CoreState {
     boolean committedByCheckpoint = true;
 
     long appliedIndex;
+
+    /** Whether the state machine has discarded its state in order to load a snapshot. */
+    boolean stateDiscarded;
+
     /** The highest term whose hard state is durable. */
     long durableTerm;
     /** Describes the acknowledged entries that this member may have lost. {@link LogLossRecovery} recovers them. */
@@ -158,6 +162,7 @@ final class CoreState {
         configurations.install(index, configuration, suffixKept);
         appliedIndex = index;
         committedByCheckpoint |= index > commitIndex;
+        stateDiscarded = false;
         commitIndex = Math.max(commitIndex, index);
         log.evict(commitIndex);
         useConfiguration();
@@ -165,7 +170,7 @@ final class CoreState {
     }
 
     boolean stateLost() {
-        return appliedIndex < log.firstIndex() - 1;
+        return stateDiscarded || appliedIndex < log.firstIndex() - 1;
     }
 
     /**

@@ -397,6 +397,23 @@ public final class RaftCore {
     }
 
     /**
+     * Asks whether the state machine may discard its state in order to load a durable snapshot at {@code index}. If so,
+     * the state counts as {@linkplain #stateLost lost} until a snapshot is installed. A leader keeps its state.
+     */
+    public boolean discardStateFor(long index) {
+        s.checkUsable();
+        if (s.election.isLeader() || !acceptsSnapshot(index)) {
+            return false;
+        }
+        wake();
+        if (s.election.role() != Role.FOLLOWER) {
+            elections.becomeFollower(s.election.term(), null);
+        }
+        s.stateDiscarded = true;
+        return true;
+    }
+
+    /**
      * Reports that a durable snapshot has replaced the state machine's state. If the log contains the entry with the
      * given index and term, the later entries are kept. Otherwise the whole log is discarded.
      *
@@ -750,8 +767,8 @@ public final class RaftCore {
 
     /**
      * Returns whether the state machine needs entries that have already been compacted from the log. This happens if
-     * the checkpoint (the saved state) that covered those entries is missing. No entry can then be applied until a
-     * snapshot is installed.
+     * the checkpoint (the saved state) that covered those entries is missing. The result is also true after
+     * {@link #discardStateFor}. No entry can then be applied until a snapshot is installed.
      */
     public boolean stateLost() {
         return s.stateLost();

@@ -58,7 +58,7 @@ final class SnapshotNeed {
     /** Returns the minimum index that the snapshot must include, or 0 if no snapshot is needed. */
     private long leastIndex() {
         long least = leastOfLeader > Math.max(follower.verifiedIndex(), s.appliedIndex) ? leastOfLeader : 0;
-        return s.stateLost() ? Math.max(least, s.log.firstIndex() - 1) : least;
+        return s.stateLost() ? Math.max(least, Math.max(s.log.firstIndex() - 1, s.appliedIndex + 1)) : least;
     }
 
     /**

@@ -312,10 +312,18 @@ public final class CheckpointDirectory {
      * until a later call.
      */
     public void retain(int count) throws IOException {
+        retainUpTo(Long.MAX_VALUE, count);
+    }
+
+    /**
+     * Like {@link #retain}, but also keeps all checkpoints after {@code index}, and does not count them. Such a
+     * checkpoint is a fetched snapshot that the replica has not installed.
+     */
+    public void retainUpTo(long index, int count) throws IOException {
         if (count < 1) {
             throw new IllegalArgumentException("count = " + count + ": must be at least 1");
         }
-        inventory.retain(count);
+        inventory.retainUpTo(index, count);
     }
 
     /**

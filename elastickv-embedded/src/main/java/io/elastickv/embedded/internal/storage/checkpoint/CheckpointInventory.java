@@ -367,6 +367,11 @@ final class CheckpointInventory {
         }
     }
 
+    /** Like {@link #retain}, but also keeps all checkpoints after {@code index}, and does not count them. */
+    synchronized void retainUpTo(long index, int count) throws IOException {
+        retain(count + manifests.tailMap(index, false).size());
+    }
+
     /** Prevents the next checkpoint from reusing any existing file. */
     synchronized void shareNoFiles() {
         trusted.clear();

@@ -57,7 +57,7 @@ class SnapshotTransferTest {
         assertThat(end.incoming.configuration()).isEqualTo(TransferFixture.MEMBERS);
         assertThat(follower.machine.appliedIndex()).as("not installed yet").isZero();
         assertThat(follower.directory.manifests()).hasSize(1);
-        end.incoming.install();
+        fixture.install(end);
         end.incoming.close();
         fixture.run(SECOND);
         assertThat(follower.machine.appliedIndex()).isEqualTo(300);
@@ -104,7 +104,7 @@ class SnapshotTransferTest {
             fixture.unreachable.clear();
         }
         assertThat(end.failure).isNull();
-        end.incoming.install();
+        fixture.install(end);
         assertSame(leader, follower, 500);
         assertThat(leader.figures.counts().served())
                 .as("it went on with the same")
@@ -138,7 +138,7 @@ class SnapshotTransferTest {
         fixture.run(5 * SECOND);
         assertThat(first.failure).hasMessageContaining("another leader");
         assertThat(second.failure).isNull();
-        second.incoming.install();
+        fixture.install(second);
         assertSame(next, follower, 300);
         assertThat(next.figures.counts().servedBytes()).isPositive();
         assertThat(old.figures.counts().servedBytes()).isPositive();
@@ -316,7 +316,7 @@ class SnapshotTransferTest {
         follower.checkpoints.fetch("leader", 1, again);
         fixture.run(60 * SECOND);
         assertThat(again.failure).isNull();
-        again.incoming.install();
+        fixture.install(again);
         assertSame(leader, follower, 50);
     }
 

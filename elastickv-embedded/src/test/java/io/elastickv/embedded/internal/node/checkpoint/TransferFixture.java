@@ -12,6 +12,8 @@ import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
+import io.elastickv.embedded.internal.placement.plan.Footprint;
+import io.elastickv.embedded.internal.placement.plan.MemoryRoom;
 import io.elastickv.embedded.internal.raft.GroupSnapshots;
 import io.elastickv.embedded.internal.raft.GroupSnapshots.Incoming;
 import io.elastickv.embedded.internal.raft.core.Configuration;
@@ -64,6 +66,9 @@ final class TransferFixture implements AutoCloseable {
 
     int calls;
 
+    /** The number of checkpoints that nodes created from now on keep. */
+    int retained = 2;
+
     /** One node with a replica of the group. */
     final class Node implements AutoCloseable {
 
@@ -78,14 +83,19 @@ final class TransferFixture implements AutoCloseable {
         final ShardCheckpoints checkpoints;
         final SnapshotServer server;
         long index;
+        MemoryRoom belowLimit = MemoryRoom.UNKNOWN;
+        MemoryRoom physical = MemoryRoom.UNKNOWN;
 
         Node(String name, long bytesPerSecond) throws IOException {
             this.name = name;
             directory = CheckpointDirectory.open(files, DIRECTORY, GROUP);
-            SnapshotFetcher fetcher =
-                    new SnapshotFetcher(TransferFixture.this::call, TransferFixture.this::after, () -> nanos);
+            SnapshotFetcher fetcher = new SnapshotFetcher(
+                    TransferFixture.this::call,
+                    TransferFixture.this::after,
+                    () -> nanos,
+                    new SnapshotMemory(() -> belowLimit, () -> physical, Footprint.NONE));
             checkpoints = new ShardCheckpoints(
-                    GROUP, machine, directory, fetcher, queue::add, 2, DutyCycle.steady(), figures, () -> nanos);
+                    GROUP, machine, directory, fetcher, queue::add, retained, DutyCycle.steady(), figures, () -> nanos);
             server = new SnapshotServer(
                     group -> group == GROUP ? checkpoints : null,
                     wanted::add,
@@ -206,15 +216,28 @@ final class TransferFixture implements AutoCloseable {
         }
     }
 
-    /** Records the result of a fetch. */
-    static final class End implements GroupSnapshots.FetchCallback {
+    /** Loads and installs a fetched snapshot. */
+    void install(End end) {
+        end.incoming.load(end);
+        run(0);
+        end.incoming.install();
+    }
 
+    /** Records the results of fetching and loading a snapshot. */
+    static final class End implements GroupSnapshots.FetchCallback, GroupSnapshots.LoadCallback {
+
+        boolean loaded;
         Incoming incoming;
         Throwable failure;
 
         @Override
         public void fetched(Incoming one) {
             incoming = one;
+        }
+
+        @Override
+        public void loaded() {
+            loaded = true;
         }
 
         @Override

@@ -1,0 +1,120 @@
+package io.elastickv.embedded.internal.node.checkpoint;
+
+import io.elastickv.embedded.internal.raft.GroupSnapshots.Incoming;
+import io.elastickv.embedded.internal.raft.GroupSnapshots.LoadCallback;
+import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
+import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.shard.LoadedState;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
+import java.io.IOException;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/** A snapshot that is stored and verified in the replica's checkpoint directory, but is not installed. Thread-safe. */
+final class FetchedSnapshot implements Incoming {
+
+    private final ShardStateMachine machine;
+    private final CheckpointDirectory directory;
+    private final CheckpointManifest manifest;
+    private final boolean fitsBeside;
+    private final Executor background;
+    private final Runnable onInstalled;
+    private final Runnable onClosed;
+
+    // Guarded by this.
+    private @Nullable LoadedState loaded;
+    private boolean closed;
+
+    /**
+     * Creates an instance.
+     *
+     * @param fitsBeside whether the node has memory for both the snapshot and the old state
+     * @param background frees the old state and loads the snapshot; must run every task that it is given
+     */
+    FetchedSnapshot(
+            ShardStateMachine machine,
+            CheckpointDirectory directory,
+            CheckpointManifest manifest,
+            boolean fitsBeside,
+            Executor background,
+            Runnable onInstalled,
+            Runnable onClosed) {
+        this.machine = machine;
+        this.directory = directory;
+        this.manifest = manifest;
+        this.fitsBeside = fitsBeside;
+        this.background = background;
+        this.onInstalled = onInstalled;
+        this.onClosed = onClosed;
+    }
+
+    @Override
+    public Snapshot snapshot() {
+        return ShardCheckpoints.snapshot(manifest);
+    }
+
+    @Override
+    public Configuration configuration() {
+        return Configuration.decode(manifest.configuration());
+    }
+
+    @Override
+    public boolean discardsState() {
+        return !fitsBeside;
+    }
+
+    @Override
+    public void load(LoadCallback callback) {
+        Runnable freeOldState = fitsBeside ? () -> {} : machine.discardState();
+        background.execute(() -> {
+            try {
+                freeOldState.run();
+                checkOpen();
+                keep(machine.load(directory, manifest));
+            } catch (IOException | RuntimeException | Error e) {
+                callback.failed(e);
+                return;
+            }
+            callback.loaded();
+        });
+    }
+
+    private synchronized void checkOpen() throws IOException {
+        if (closed) {
+            throw new IOException("the snapshot is not needed any more");
+        }
+    }
+
+    private synchronized void keep(LoadedState state) throws IOException {
+        if (closed) {
+            state.close();
+        }
+        checkOpen();
+        loaded = state;
+    }
+
+    @Override
+    public synchronized void install() {
+        if (loaded == null) {
+            throw new IllegalStateException("the snapshot has not been loaded");
+        }
+        machine.install(loaded, background);
+        onInstalled.run();
+    }
+
+    @Override
+    public void close() {
+        synchronized (this) {
+            if (closed) {
+                return;
+            }
+            closed = true;
+            if (loaded != null) {
+                loaded.close();
+            }
+        }
+        onClosed.run();
+    }
+}

@@ -1,0 +1,111 @@
+package io.elastickv.embedded.internal.node.checkpoint;
+
+import io.elastickv.embedded.internal.memory.MemoryGuard;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.placement.plan.Footprint;
+import io.elastickv.embedded.internal.placement.plan.MemoryRoom;
+import io.elastickv.embedded.internal.placement.plan.MemoryRoom.Margin;
+import io.elastickv.embedded.internal.placement.plan.MemoryRoom.Pool;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/**
+ * Divides a node's free memory among the snapshots that the node is fetching and loading (ADR 0069). Thread-safe.
+ *
+ * <ul>
+ *   <li>A snapshot that fits below the node's limit is loaded beside the replica's old state.
+ *   <li>Otherwise the replica discards its old state first, so only the amount by which the replica grows must fit.
+ *   <li>A snapshot whose growth would exhaust the heap or the process's memory is refused, and the replica asks again
+ *       later. If one shard has grown and another has shrunk, the first shard therefore waits for the second.
+ * </ul>
+ */
+public final class SnapshotMemory {
+
+    /**
+     * Snapshots may exceed the data's share of the heap by the size of that share divided by this number. The other
+     * replicas accept some writes after they have become full, and a lagging replica must be able to follow them.
+     */
+    private static final long HEAP_EXCESS_DIVISOR = 5;
+
+    /** This much always fits, so that a node that is short of memory can still follow and read the catalog. */
+    private static final Footprint NEGLIGIBLE = new Footprint(4096, 1 << 20, 1 << 20);
+
+    private final Supplier<MemoryRoom> belowLimit;
+    private final Supplier<MemoryRoom> physical;
+    private final Footprint negligible;
+    private final Map<Object, Supplier<Footprint>> reserved = new HashMap<>();
+
+    /**
+     * Creates an instance.
+     *
+     * @param belowLimit measures the free memory below the node's configured limit
+     * @param physical measures the free memory below the limits of the JVM and the operating system
+     * @param negligible the amount of data that fits regardless of the free memory
+     */
+    public SnapshotMemory(Supplier<MemoryRoom> belowLimit, Supplier<MemoryRoom> physical, Footprint negligible) {
+        this.belowLimit = belowLimit;
+        this.physical = physical;
+        this.negligible = negligible;
+    }
+
+    /** Returns the instance for a node. */
+    public static SnapshotMemory of(NodeConfig config) {
+        return new SnapshotMemory(
+                MemoryGuard.of(config.name(), config.engine(), config.storage().memoryLimit())::room,
+                MemoryGuard.of(config.name(), config.engine(), null)::room,
+                NEGLIGIBLE);
+    }
+
+    /**
+     * Reserves memory for the amount by which a replica grows. A lower {@code memoryLimit} does not apply here, because
+     * a replica that catches up and is then full is better than a replica that stays behind.
+     *
+     * @param transfer identifies the reservation, and replaces its earlier reservation
+     * @param current measures the replica's state
+     * @throws IOException if the snapshot does not fit
+     */
+    synchronized void reserveGrowth(Object transfer, Footprint snapshot, Supplier<Footprint> current)
+            throws IOException {
+        Footprint growth = snapshot.beyond(current.get());
+        MemoryRoom left = leftFor(transfer, physical);
+        Pool heap = left.heap();
+        Pool withExcess = new Pool(heap.freeBytes() + heap.limitBytes() / HEAP_EXCESS_DIVISOR, heap.limitBytes());
+        if (!fits(growth, new MemoryRoom(left.offHeap(), withExcess, left.process()), Margin.OVERDRAFT)) {
+            throw new IOException("the snapshot does not fit: this node " + left.describeShortage(growth)
+                    + ". If this message repeats, give the node as much memory as the other nodes, or delete data");
+        }
+        reserved.put(transfer, () -> snapshot.beyond(current.get()));
+    }
+
+    /**
+     * Raises a reservation to the whole snapshot, if the snapshot fits beside the old state. Returns whether it does.
+     */
+    synchronized boolean reserveSecondCopy(Object transfer, Footprint snapshot) {
+        if (!fits(snapshot, leftFor(transfer, belowLimit), Margin.NONE)) {
+            return false;
+        }
+        reserved.replace(transfer, () -> snapshot);
+        return true;
+    }
+
+    /** Ends the reservation of a transfer, if there is one. */
+    synchronized void release(Object transfer) {
+        reserved.remove(transfer);
+    }
+
+    private boolean fits(Footprint needed, MemoryRoom room, Margin margin) {
+        return needed.beyond(negligible).equals(Footprint.NONE) || room.fits(needed, margin);
+    }
+
+    private MemoryRoom leftFor(Object transfer, Supplier<MemoryRoom> room) {
+        MemoryRoom left = room.get();
+        for (Map.Entry<Object, Supplier<Footprint>> other : reserved.entrySet()) {
+            if (!other.getKey().equals(transfer)) {
+                left = left.minus(other.getValue().get());
+            }
+        }
+        return left;
+    }
+}
