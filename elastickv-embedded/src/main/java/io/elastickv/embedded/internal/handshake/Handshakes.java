@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
 public final class Handshakes implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Handshakes.class);
 
-    /** The JGroups cookie "bela", which a node of the first release sends at the start of a connection. */
+    /** The cookie "bela", with which unmodified JGroups, and thus the first release, begins a connection. */
     private static final int FIRST_RELEASE_MAGIC = 0x62656c61;
 
     private static final int ANNOUNCEMENT_MILLIS = 2_000;
@@ -89,31 +89,22 @@ public final class Handshakes implements AutoCloseable {
             if (own.active() > ClusterVersion.FIRST) {
                 throw e;
             }
-            String conflict = own.conflictWith(peer);
-            return conflict == null ? open(to, socket -> plain(socket, peer)) : connectAgain(to, own, conflict);
+            return own.conflictWith(peer) == null ? open(to, socket -> plain(socket, peer)) : connectAgain(to, own);
         }
     }
 
     /**
-     * Connects a second time to find out why the peer closed the first connection without a reply. There are two
-     * possible causes:
+     * Connects a second time after the peer has closed the first connection without a reply. If the peer was stopping,
+     * it no longer listens, and the caller learns at once that the peer is gone.
      *
-     * <ul>
-     *   <li>The peer runs the first release of Elastickv. The peer then closes the second connection too.
-     *   <li>The peer hung up because it was shutting down. By now the peer has stopped listening on its port, so
-     *       connecting again fails. The caller thus learns at once that the peer is gone.
-     * </ul>
-     *
-     * @param conflict the reason why this node cannot talk to a node of the first release
+     * <p>A second connection that ends in the same way reveals nothing about the peer. A node of the first release
+     * behaves like that, but so does a proxy in front of a node that is down.
      */
-    private PeerSocket connectAgain(InetSocketAddress to, Announcement own, String conflict) throws IOException {
+    private PeerSocket connectAgain(InetSocketAddress to, Announcement own) throws IOException {
         try {
             return open(to, socket -> agree(socket, own, exchange(socket, own), to));
         } catch (HungUpException e) {
-            throw refusal(
-                    Announcement.ofFirstRelease(to),
-                    "the peer closed the connection without a reply. Either the peer is stopping, or it runs the"
-                            + " first release: " + conflict);
+            throw refusals.addSilent(own.node(), to);
         }
     }
 
@@ -166,7 +157,7 @@ public final class Handshakes implements AutoCloseable {
         DataInputStream in = new DataInputStream(socket.getInputStream());
         try {
             if (in.readInt() != Announcement.MAGIC) {
-                throw new IOException("the process at this address is not an Elastickv node");
+                throw new IOException("the reply does not begin with the handshake of Elastickv");
             }
         } catch (EOFException | SocketException e) {
             throw new HungUpException(e);
@@ -182,12 +173,15 @@ public final class Handshakes implements AutoCloseable {
         int magic = in.readInt();
         if (magic == FIRST_RELEASE_MAGIC) {
             Announcement peer = Announcement.ofFirstRelease(new InetSocketAddress(socket.getInetAddress(), 0));
-            refuseIf(own.conflictWith(peer), peer);
+            String conflict = own.conflictWith(peer);
+            if (conflict != null) {
+                throw refusals.addPlainJGroups(own.node(), peer.address(), conflict);
+            }
             InputStream again = new ByteArrayInputStream(ByteWriter.encode(out -> out.putInt(magic)));
             return new PeerSocket(socket, peer, new SequenceInputStream(again, in), socket.getOutputStream(), null);
         }
         if (magic != Announcement.MAGIC) {
-            throw new IOException("the peer is not an Elastickv node");
+            throw new IOException("the connection does not begin with the handshake of Elastickv");
         }
         Announcement peer = Announcement.read(in);
         socket.getOutputStream().write(own.encode());

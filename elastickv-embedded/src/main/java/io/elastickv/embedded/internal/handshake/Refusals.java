@@ -4,6 +4,7 @@ import java.net.InetSocketAddress;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,13 +24,41 @@ final class Refusals {
 
     private final Map<String, Refusal> kept = new LinkedHashMap<>();
 
-    synchronized HandshakeRefusedException add(String self, Announcement peer, String why) {
-        String whole = "no connection with node " + peer.node() + " at "
-                + peer.address().getHostString() + ":" + peer.address().getPort() + ": " + why;
+    /** Records that the connection with a peer that has announced itself was rejected. */
+    HandshakeRefusedException add(String self, Announcement peer, String why) {
+        String whole = "no connection with node " + peer.node() + " at " + describe(peer.address()) + ": " + why;
+        return add(self, peer.address(), whole, LOG::warn);
+    }
+
+    /** Records that connections to an address are closed without a reply, which is normal if a node is down. */
+    HandshakeRefusedException addSilent(String self, InetSocketAddress address) {
+        String whole = "no connection with " + describe(address) + ": connections are accepted and then closed without"
+                + " a reply. Check that a node of a compatible version is running there; a proxy or a service mesh"
+                + " also accepts connections for a node that is down";
+        return add(self, address, whole, LOG::info);
+    }
+
+    /**
+     * Records that a peer began a connection like unmodified JGroups.
+     *
+     * @param conflict the reason why this node cannot talk to a node of the first release
+     */
+    HandshakeRefusedException addPlainJGroups(String self, InetSocketAddress address, String conflict) {
+        String whole = "no connection with a process at " + address.getHostString() + ": the process uses JGroups"
+                + " without the handshake of Elastickv. Either the process has its own JGroups stack and is configured"
+                + " with the wrong port, or it runs the first release, in which case " + conflict;
+        return add(self, address, whole, LOG::warn);
+    }
+
+    private static String describe(InetSocketAddress address) {
+        return address.getHostString() + ":" + address.getPort();
+    }
+
+    private synchronized HandshakeRefusedException add(
+            String self, InetSocketAddress peer, String whole, Consumer<String> log) {
         String text = whole.substring(0, Math.min(whole.length(), MAX_LENGTH)).replaceAll("\\p{Cntrl}", " ");
-        if (recent().size() < MAX_KEPT
-                && kept.putIfAbsent(text, new Refusal(peer.address(), System.nanoTime())) == null) {
-            LOG.warn("node {}: {}", self, text);
+        if (recent().size() < MAX_KEPT && kept.putIfAbsent(text, new Refusal(peer, System.nanoTime())) == null) {
+            log.accept("node " + self + ": " + text);
         }
         return new HandshakeRefusedException(text);
     }
