@@ -48,6 +48,7 @@ final class Consensus {
     final Snapshots snapshots;
     final Following following;
     final ForwardedReads forwardedReads;
+    final ForwardedChanges forwardedChanges = new ForwardedChanges();
     final Voting voting;
     final HandOver handOver;
 
@@ -421,6 +422,7 @@ final class Consensus {
             handOver.releaseProposals();
         }
         forwardedReads.failAll();
+        forwardedChanges.failAll();
         voting.leaderLost();
     }
 

@@ -17,6 +17,7 @@ import org.jgroups.Event;
 import org.jgroups.Message;
 import org.jgroups.View;
 import org.jgroups.annotations.MBean;
+import org.jgroups.annotations.ManagedOperation;
 import org.jgroups.fork.ForkProtocolStack;
 import org.jgroups.protocols.raft.InternalCommand;
 import org.jgroups.protocols.raft.Log;
@@ -295,10 +296,24 @@ public final class SafeRaft extends GuardedRaft {
         return result;
     }
 
+    /** Like {@link #changeMembers}, but a follower forwards the change to the leader. */
+    @Override
+    @ManagedOperation(description = "Adds a running node to the members")
+    public CompletableFuture<byte[]> addServer(String name) {
+        return changeMembers(name, InternalCommand.Type.addServer, true);
+    }
+
+    /** Like {@link #changeMembers}, but a follower forwards the change to the leader. */
+    @Override
+    @ManagedOperation(description = "Removes a node from the members")
+    public CompletableFuture<byte[]> removeServer(String name) {
+        return changeMembers(name, InternalCommand.Type.removeServer, true);
+    }
+
     /**
-     * Adds or removes a member. This method implements jgroups-raft's {@code addServer} and {@code removeServer}, and
-     * the same requests through its REDIRECT protocol. A node is added once it runs as a learner and has caught up.
-     * Canceling the future withdraws a change that has not begun.
+     * Adds or removes a member, if this node is the leader. REDIRECT calls this method for the changes that other nodes
+     * have forwarded. A node is added once it runs as a learner and has caught up. Canceling the future withdraws a
+     * change that has not begun.
      *
      * <p>The future of a member change can fail with three exceptions:
      *
@@ -310,12 +325,20 @@ public final class SafeRaft extends GuardedRaft {
      */
     @Override
     protected CompletableFuture<byte[]> changeMembers(String name, InternalCommand.Type type) {
+        return changeMembers(name, type, false);
+    }
+
+    private CompletableFuture<byte[]> changeMembers(String name, InternalCommand.Type type, boolean mayForward) {
         if (!dynamic_view_changes) {
             throw new IllegalStateException("Member changes are switched off. Set dynamic_view_changes to true.");
         }
         Objects.requireNonNull(name, "The name of the member is missing.");
         CompletableFuture<byte[]> result = new CompletableFuture<>();
         execute(result, consensus -> {
+            boolean follows = consensus.leadership() == null && consensus.leaderName() != null;
+            if (mayForward && follows && consensus.forwardedChanges.forward(this, type, name, result)) {
+                return;
+            }
             Leadership leadership = leadershipOrFail(consensus, result);
             if (leadership != null) {
                 leadership.changes.request(type, name, result);

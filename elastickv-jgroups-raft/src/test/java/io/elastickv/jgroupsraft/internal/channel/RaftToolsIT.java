@@ -44,10 +44,11 @@ import org.jgroups.JChannel;
 import org.jgroups.Message;
 import org.jgroups.Receiver;
 import org.jgroups.fork.ForkChannel;
+import org.jgroups.protocols.DISCARD;
 import org.jgroups.protocols.SYM_ENCRYPT;
+import org.jgroups.protocols.TP;
 import org.jgroups.protocols.pbcast.NAKACK2;
 import org.jgroups.protocols.raft.CLIENT;
-import org.jgroups.protocols.raft.REDIRECT;
 import org.jgroups.raft.RaftHandle;
 import org.jgroups.raft.client.ClientStub;
 import org.jgroups.stack.ProtocolStack;
@@ -160,10 +161,10 @@ class RaftToolsIT {
             new ObjectOutputStream(OutputStream.nullOutputStream()).writeObject(JMX.getAttributes(name, attributes));
         }
 
-        assertThatThrownBy(() -> invoke("b", "addServer", "b"))
+        assertThatThrownBy(() -> invoke("b", "removeServer", "a"))
                 .isInstanceOf(MBeanException.class)
-                .hasMessageContaining("The leader is a");
-        invoke("a", "addServer", "b");
+                .hasMessageContaining("it is the last member");
+        invoke("b", "addServer", "b");
         awaitMembers("b", "a", "b");
         invoke("a", "removeServer", "b");
         awaitMembers("a", "a");
@@ -246,8 +247,7 @@ class RaftToolsIT {
         RaftHandle handle = new RaftHandle(fork, null);
         assertThat(handle.raftId()).isEqualTo(NAMES.get(follower));
         eventually().until(() -> handle.leader() != null);
-        REDIRECT redirect = fork.getProtocolStack().findProtocol(REDIRECT.class);
-        assertThat(redirect.removeServer(NAMES.get(follower))).succeedsWithin(PATIENCE);
+        assertThat(handle.removeServer(NAMES.get(follower))).succeedsWithin(PATIENCE);
         assertThat(handle.setAsync(new byte[1], 0, 1))
                 .failsWithin(PATIENCE)
                 .withThrowableOfType(ExecutionException.class);
@@ -257,6 +257,17 @@ class RaftToolsIT {
         channels.get(0).send(null, "hello");
         eventually().until(() -> received.size() >= 3);
         assertThat(received).containsExactly("hello", "hello", "hello");
+
+        // A forwarded change fails if the leader falls silent, although REDIRECT never gets an answer.
+        DISCARD silence = new DISCARD().discardAll(true);
+        channels.get(leaderSeenBy(survivor))
+                .getProtocolStack()
+                .insertProtocol(silence, ProtocolStack.Position.ABOVE, TP.class);
+        assertThat(handle.addServer(NAMES.get(follower)))
+                .failsWithin(PATIENCE)
+                .withThrowableOfType(ExecutionException.class)
+                .withMessageContaining("leader");
+        silence.discardAll(false);
     }
 
     private static int leaderSeenBy(ElastickvNode node) {
