@@ -47,8 +47,8 @@ final class ForkStack implements BaseStack {
         // code.
         if (fork == null && (main.isConnected() || main.isConnecting())) {
             throw new IllegalArgumentException("The JGroups channel is connected, but its stack has no FORK protocol."
-                    + " Add <FORK/> at the top of the stack on all members, or pass the channel before it is"
-                    + " connected.");
+                    + " Add <FORK process_state_events=\"false\"/> at the top of the stack on all members, or pass the"
+                    + " channel before it is connected.");
         }
         for (Protocol protocol : main.getProtocolStack().getProtocols()) {
             if (XmlStack.isRaftProtocol(protocol.getClass())) {

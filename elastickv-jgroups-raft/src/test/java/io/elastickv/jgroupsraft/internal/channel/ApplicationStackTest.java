@@ -12,6 +12,9 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.RpcFailure;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -20,6 +23,9 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jgroups.JChannel;
 import org.jgroups.Message;
@@ -64,6 +70,12 @@ class ApplicationStackTest {
         return channel;
     }
 
+    private static String forkOfTheManual() throws IOException {
+        Matcher fork = Pattern.compile("<FORK[^>]*/>").matcher(Files.readString(Path.of("../docs/jgroups-raft.md")));
+        assertThat(fork.find()).isTrue();
+        return fork.group();
+    }
+
     private Endpoint start(String name, JChannel channel) {
         return start(name, new StackSource.Channel(channel));
     }
@@ -77,6 +89,32 @@ class ApplicationStackTest {
     private StackSource file(String xml) throws Exception {
         return new StackSource.Xml(
                 Files.writeString(directory.resolve("stack.xml"), xml).toString());
+    }
+
+    @Test
+    void theManualsForkKeepsTheApplicationsStateTransferIntactWhileItIsRolledOut() throws Exception {
+        AtomicReference<byte[]> received = new AtomicReference<>();
+        Receiver application = new Receiver() {
+            @Override
+            public void getState(OutputStream out) throws IOException {
+                out.write(HELLO);
+            }
+
+            @Override
+            public void setState(InputStream in) throws IOException {
+                received.set(in.readAllBytes());
+            }
+        };
+        JChannel old = channel(0, "<pbcast.STATE/>").setReceiver(application).connect("application");
+        JChannel updated = channel(1, "<pbcast.STATE/>" + forkOfTheManual())
+                .setReceiver(application)
+                .connect("application");
+        start("b", updated);
+
+        updated.getState(old.getAddress(), 30_000);
+        assertThat(received.getAndSet(null)).isEqualTo(HELLO);
+        old.getState(updated.getAddress(), 30_000);
+        assertThat(received.get()).isEqualTo(HELLO);
     }
 
     @Test
@@ -139,7 +177,7 @@ class ApplicationStackTest {
 
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> start("a", withoutFork))
-                .withMessageContaining("<FORK/>");
+                .withMessageContaining(forkOfTheManual());
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> start("a", withRaft))
                 .withMessageContaining("Remove");
