@@ -31,9 +31,11 @@
             <groupId>org.jgroups</groupId>
             <artifactId>jgroups</artifactId>
         </dependency>
+        <!-- This dependency is optional, because the jar contains a copy of it (ADR 0025). -->
         <dependency>
             <groupId>org.jgroups</groupId>
             <artifactId>jgroups-raft</artifactId>
+            <optional>true</optional>
         </dependency>
         <dependency>
             <groupId>org.slf4j</groupId>
@@ -88,6 +90,41 @@
 
     <build>
         <plugins>
+            <!-- Copies jgroups-raft without its Log4j files, which would replace the application's configuration. -->
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-dependency-plugin</artifactId>
+                <executions>
+                    <execution>
+                        <id>copy-jgroups-raft</id>
+                        <phase>process-classes</phase>
+                        <goals>
+                            <goal>unpack-dependencies</goal>
+                        </goals>
+                        <configuration>
+                            <includeGroupIds>org.jgroups</includeGroupIds>
+                            <includeArtifactIds>jgroups-raft</includeArtifactIds>
+                            <includes>org/**,raft.xml,*.xsd,META-INF/maven/**/pom.properties</includes>
+                            <outputDirectory>${project.build.outputDirectory}</outputDirectory>
+                            <overWriteReleases>true</overWriteReleases>
+                        </configuration>
+                    </execution>
+                    <execution>
+                        <id>copy-license-of-jgroups-raft</id>
+                        <phase>process-classes</phase>
+                        <goals>
+                            <goal>unpack-dependencies</goal>
+                        </goals>
+                        <configuration>
+                            <includeGroupIds>org.jgroups</includeGroupIds>
+                            <includeArtifactIds>jgroups-raft</includeArtifactIds>
+                            <includes>LICENSE</includes>
+                            <outputDirectory>${project.build.outputDirectory}/org/jgroups/raft</outputDirectory>
+                            <overWriteReleases>true</overWriteReleases>
+                        </configuration>
+                    </execution>
+                </executions>
+            </plugin>
             <!-- Runs tests of elastickv-embedded on this engine. Their clusters find JGroupsTestEngine as a service. -->
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>

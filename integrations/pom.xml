@@ -20,6 +20,7 @@
     </properties>
     <modules>
         <module>elastickv-bucket4j</module>
+        <module>elastickv-class-path</module>
         <module>elastickv-codecs</module>
         <module>elastickv-jcache</module>
         <module>elastickv-junit</module>

@@ -2,6 +2,9 @@ package io.elastickv.jgroupsraft.internal.channel;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URL;
+import java.net.URLConnection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Properties;
 import java.util.regex.Matcher;
@@ -78,8 +81,8 @@ public final class LibraryVersions {
                 checksum.update(in == null ? new byte[0] : in.readAllBytes());
             }
         }
-        String stated = property(loader, "META-INF/maven/org.jgroups/jgroups-raft/pom.properties", "version");
-        boolean statesOtherVersion = stated != null && !stated.equals(JGROUPS_RAFT);
+        String stated = otherRaftVersion(loader);
+        boolean statesOtherVersion = stated != null;
         if (checksum.getValue() == RAFT_CHECKSUM && !statesOtherVersion) {
             return;
         }
@@ -89,13 +92,31 @@ public final class LibraryVersions {
                         ? "another version, or classes that were modified or relocated"
                         : "version " + stated;
         throw new IllegalStateException("This replication engine corrects parts of jgroups-raft, and is safe only with"
-                + " jgroups-raft " + JGROUPS_RAFT + ", but the class path has " + found + ". Pin the dependency"
-                + " org.jgroups:jgroups-raft to " + JGROUPS_RAFT + ", and do not relocate it.");
+                + " jgroups-raft " + JGROUPS_RAFT + ", but the class path has " + found + ". The module"
+                + " elastickv-jgroups-raft contains that version. Remove or exclude other dependencies on"
+                + " org.jgroups:jgroups-raft, and do not relocate its classes.");
+    }
+
+    /**
+     * Returns an unsupported version of jgroups-raft that is on the class path, or null. All copies count, because this
+     * module's copy would otherwise hide the version that the application expects, depending on the class path's order.
+     */
+    private static @Nullable String otherRaftVersion(ClassLoader loader) throws IOException {
+        for (URL copy :
+                Collections.list(loader.getResources("META-INF/maven/org.jgroups/jgroups-raft/pom.properties"))) {
+            URLConnection connection = copy.openConnection();
+            connection.setUseCaches(false); // A cached connection would keep the jar file open.
+            String version = property(connection.getInputStream(), "version");
+            if (version != null && !version.equals(JGROUPS_RAFT)) {
+                return version;
+            }
+        }
+        return null;
     }
 
     private static void checkJGroups(ClassLoader loader) throws IOException {
         // JGroups itself does not start without this file.
-        String version = property(loader, "JGROUPS_VERSION.properties", "jgroups.version");
+        String version = property(loader.getResourceAsStream("JGROUPS_VERSION.properties"), "jgroups.version");
         if (version == null || !supportsJGroups(version)) {
             throw new IllegalStateException("This replication engine needs JGroups " + SUPPORTED_JGROUPS + ", but the"
                     + " class path has " + (version == null ? "no JGroups" : "version " + version) + ". Pin the"
@@ -113,8 +134,8 @@ public final class LibraryVersions {
         return minor == 5 || (minor == 4 && Integer.parseInt(parts.group(3)) >= 5);
     }
 
-    private static @Nullable String property(ClassLoader loader, String resource, String key) throws IOException {
-        try (InputStream in = loader.getResourceAsStream(resource)) {
+    private static @Nullable String property(@Nullable InputStream in, String key) throws IOException {
+        try (in) {
             Properties properties = new Properties();
             if (in != null) {
                 properties.load(in);

@@ -15,9 +15,14 @@ import java.lang.invoke.MethodType;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Enumeration;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -44,17 +49,26 @@ class LibraryVersionsTest {
 
     @Test
     void theTestedClassesPassEvenWithoutMetadata() {
-        assertThatCode(() -> LibraryVersions.check(with(Map.of(RAFT_METADATA, ""))))
-                .doesNotThrowAnyException();
+        ClassLoader loader = new ClassLoader(REAL) {
+            @Override
+            public Enumeration<URL> getResources(String name) {
+                return Collections.emptyEnumeration();
+            }
+        };
+
+        assertThatCode(() -> LibraryVersions.check(loader)).doesNotThrowAnyException();
     }
 
     @Test
-    void anotherVersionOfJGroupsRaftIsRefusedEvenIfItsProtocolsAreTheSame() {
-        ClassLoader loader = with(Map.of(RAFT_METADATA, "version=1.1.5.Final"));
+    void anotherVersionOfJGroupsRaftIsRefusedEvenIfItComesLastOnTheClassPath(@TempDir Path other) throws Exception {
+        Files.createDirectories(other.resolve(RAFT_METADATA).getParent());
+        Files.writeString(other.resolve(RAFT_METADATA), "version=1.1.5.Final");
 
-        assertThatIllegalStateException()
-                .isThrownBy(() -> LibraryVersions.check(loader))
-                .withMessageContainingAll("has version 1.1.5.Final", "org.jgroups:jgroups-raft to 1.1.4.Final");
+        try (URLClassLoader loader = new URLClassLoader(new URL[] {other.toUri().toURL()}, REAL)) {
+            assertThatIllegalStateException()
+                    .isThrownBy(() -> LibraryVersions.check(loader))
+                    .withMessageContainingAll("has version 1.1.5.Final", "Remove or exclude");
+        }
     }
 
     @Test
@@ -93,7 +107,7 @@ class LibraryVersionsTest {
 
             assertThatThrownBy(() -> members.invokeWithArguments("a"))
                     .isInstanceOf(IllegalStateException.class)
-                    .hasMessageContaining("has no jgroups-raft");
+                    .hasMessageContaining("has no");
         }
     }
 }

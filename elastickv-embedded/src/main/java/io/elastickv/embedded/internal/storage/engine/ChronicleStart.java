@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.storage.engine;
 
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.logging.Level;
+import java.util.logging.Filter;
 import java.util.logging.Logger;
 import net.openhft.chronicle.core.io.BackgroundResourceReleaser;
 import net.openhft.chronicle.core.shutdown.PriorityHook;
@@ -16,13 +16,9 @@ final class ChronicleStart {
 
     private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(ChronicleStart.class);
 
-    /**
-     * The logger through which Chronicle warns that some JDK internals are inaccessible. Elastickv does not need those
-     * internals, so {@link #start} changes the logger's level to silence the warning. This field keeps a strong
-     * reference, because the level would be lost if the logger were garbage collected.
-     */
-    private static final Logger CLEANER_LOG =
-            Logger.getLogger("net.openhft.chronicle.core.internal.cleaner.ReflectionBasedByteBufferCleanerService");
+    /** The class that warns, when it is initialized, that some JDK internals are inaccessible. */
+    private static final String CLEANER_CLASS =
+            "net.openhft.chronicle.core.internal.cleaner.ReflectionBasedByteBufferCleanerService";
 
     private static final String RELEASER_PROPERTY = "background.releaser";
 
@@ -32,10 +28,27 @@ final class ChronicleStart {
     static void start() {
         System.setProperty("chronicle.announcer.disable", "true");
         System.setProperty("chronicle.analytics.disable", "true");
-        CLEANER_LOG.setLevel(Level.SEVERE);
-        ChronicleClasses.define();
-        startAffinity();
-        startReleaserWithoutThread();
+        // Elastickv does not need the JDK internals that the cleaner warns about. The warning is suppressed only during
+        // the initialization, so that the application's logging stays as it was.
+        Logger cleanerLog = Logger.getLogger(CLEANER_CLASS);
+        Filter before = cleanerLog.getFilter();
+        cleanerLog.setFilter(message -> false);
+        try {
+            ChronicleClasses.define();
+            startAffinity();
+            startReleaserWithoutThread();
+            startCleaner();
+        } finally {
+            cleanerLog.setFilter(before);
+        }
+    }
+
+    private static void startCleaner() {
+        try {
+            Class.forName(CLEANER_CLASS);
+        } catch (ClassNotFoundException e) {
+            // The application uses another version of Chronicle, which cannot give this warning.
+        }
     }
 
     /**
