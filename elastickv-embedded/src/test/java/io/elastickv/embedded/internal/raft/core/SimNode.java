@@ -547,11 +547,31 @@ final class SimNode {
                 disk.add(found);
                 cluster.whenRunning(this, () -> {
                     if (mine == incarnation) {
-                        install(found);
+                        load(found);
                     }
                 });
             }
         });
+    }
+
+    /** For a third of the snapshots, the node has no memory for two states, and discards its state while it loads. */
+    private void load(Checkpoint found) {
+        if (found.index() % 3 != 0) {
+            install(found);
+        } else if (core().discardStateFor(found.index())) {
+            int mine = incarnation;
+            cluster.after(
+                    10 * cluster.fsyncNanos(),
+                    () -> cluster.whenRunning(this, () -> {
+                        if (mine == incarnation) {
+                            install(found);
+                        }
+                    }));
+            drain();
+        } else {
+            core().snapshotFailed();
+            drain();
+        }
     }
 
     private void install(Checkpoint found) {
