@@ -151,6 +151,7 @@
                         <include>io/elastickv/embedded/OffHeapRangesIT.java</include>
                         <include>io/elastickv/embedded/OffHeapStoreIT.java</include>
                         <include>io/elastickv/embedded/SessionsIT.java</include>
+                        <include>io/elastickv/embedded/SnapshotMemoryIT.java</include>
                         <include>io/elastickv/embedded/TransactionsIT.java</include>
                         <include>io/elastickv/embedded/WaitQueuesIT.java</include>
                         <include>io/elastickv/embedded/WatchIT.java</include>

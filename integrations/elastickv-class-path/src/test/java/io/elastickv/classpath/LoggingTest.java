@@ -6,8 +6,12 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.importer.Location;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -35,7 +39,7 @@ class LoggingTest {
     private static final Pattern CONFIGURES_LOGGING = Pattern.compile(
             "java\\.util\\.logging\\.(LogManager\\..*|Logger\\.(setLevel|setUseParentHandlers|\\w+Handler))"
                     + "|.*(Log|Logger)Factory\\.(set|use).*"
-                    + "|.*\\.logging\\.Log\\.setLevel|.*jgroups\\.stack\\.Protocol\\.(setLevel|level)"
+                    + "|.*\\.logging\\.Log\\.setLevel|.*jgroups\\..*\\.setLevel"
                     + "|(ch\\.qos\\.logback|org\\.apache\\.logging\\.log4j)\\..*"
                     + "|java\\.lang\\.System\\.set(Out|Err)");
 
@@ -91,12 +95,25 @@ class LoggingTest {
         }
     }
 
+    /** Returns whether a class file is worth analyzing. Analyzing all classes would take many seconds. */
+    private static boolean mentionsLogging(Location classFile) {
+        try (InputStream in = classFile.asURI().toURL().openStream()) {
+            String bytes = new String(in.readAllBytes(), StandardCharsets.ISO_8859_1);
+            return Stream.of("/logging/", "logback", "setLevel", "setOut", "setErr")
+                    .anyMatch(bytes::contains);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     @Test
     @Tag("slow")
     void noLibraryCallsAMethodThatConfiguresLogging() {
         JavaClasses classes = new ClassFileImporter()
                 .withImportOption(new ImportOption.DoNotIncludeTests())
-                .withImportOption(location -> !location.contains("/shaded/"))
+                .withImportOption(location -> location.contains("io/elastickv/")
+                        && !location.contains("/shaded/")
+                        && mentionsLogging(location))
                 .importPackages("io.elastickv");
 
         // JGroupsLog configures the relocated copy of JGroups, which the application does not use (ADR 0025).
