@@ -326,6 +326,12 @@ public final class CommandSpec {
         return orderedByKey();
     }
 
+    /** Declares that the command may leave its keys unused, so that a name that cannot be a key is not an error. */
+    public CommandSpec mayIgnoreKeys() {
+        keys.skipInvalidNames();
+        return this;
+    }
+
     private CommandSpec orderedByKey() {
         if (order == Order.IMMEDIATE) {
             order = Order.BY_KEY;

@@ -26,17 +26,31 @@ public final class Databases {
      * @throws CommandException if the name is empty, too long or reserved
      */
     public static Bytes storeKey(int database, byte[] name) {
-        int maxBytes = Limits.MAX_KEY_BYTES - (database == 0 ? 0 : HiddenKeys.OVERHEAD_BYTES);
-        if (name.length == 0 || name.length > maxBytes) {
-            throw new CommandException("ERR invalid key: length = " + name.length + " bytes: must be 1 to " + maxBytes);
+        if (!isValid(database, name)) {
+            throw invalid(database, name);
         }
-        if (database != 0) {
-            return HiddenKeys.of(space(database), KeySlot.of(name), name);
-        }
-        if (HiddenKeys.isHidden(name)) {
-            throw new CommandException("ERR invalid key: the name is reserved for the store's internal entries");
-        }
-        return UnsafeBytes.wrap(name);
+        return database == 0 ? UnsafeBytes.wrap(name) : HiddenKeys.of(space(database), KeySlot.of(name), name);
+    }
+
+    /** Returns whether a database can hold a key with the given name. */
+    static boolean isValid(int database, byte[] name) {
+        return hasValidLength(database, name) && (database != 0 || !HiddenKeys.isHidden(name));
+    }
+
+    /** Returns the error for a name that is not valid. */
+    static CommandException invalid(int database, byte[] name) {
+        return new CommandException(
+                hasValidLength(database, name)
+                        ? "ERR invalid key: the name is reserved for the store's internal entries"
+                        : "ERR invalid key: length = " + name.length + " bytes: must be 1 to " + maxBytes(database));
+    }
+
+    private static boolean hasValidLength(int database, byte[] name) {
+        return name.length > 0 && name.length <= maxBytes(database);
+    }
+
+    private static int maxBytes(int database) {
+        return Limits.MAX_KEY_BYTES - (database == 0 ? 0 : HiddenKeys.OVERHEAD_BYTES);
     }
 
     /** Returns the name under which clients know a store key. The caller must not modify the array. */

@@ -3,6 +3,7 @@ package io.elastickv.redis.internal.command;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeyInfo;
 import io.elastickv.api.Transaction;
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.collection.Keyspace;
 import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.resp.Reply;
@@ -14,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /** One run of a {@link DataCommand}: the command's arguments, and its access to the keys. Not thread-safe. */
 public final class Invocation extends Arguments {
+
+    /** Stands for the empty key in the commands of a script. No entry is ever stored under this key. */
+    private static final Bytes EMPTY_KEY = HiddenKeys.of(HiddenKeys.SETTING, 0, new byte[0]);
 
     private final Execution execution;
     private final int database;
@@ -48,7 +52,7 @@ public final class Invocation extends Arguments {
 
     /** Returns the store key for a key name in any database. */
     public Bytes storeKey(int inDatabase, byte[] name) {
-        Bytes key = Databases.storeKey(inDatabase, name);
+        Bytes key = script != null && name.length == 0 ? EMPTY_KEY : Databases.storeKey(inDatabase, name);
         execution.removeIfExpired(key);
         execution.noteIfAbsent(key);
         return key;
@@ -198,7 +202,19 @@ public final class Invocation extends Arguments {
         if (readOnly && (spec.writes() || spec.flags().contains("may_replicate"))) {
             return Reply.error("ERR Write commands are not allowed from read-only scripts.");
         }
-        return execution.run(spec, code, new Invocation(execution, command, scriptDatabase, withResp3, this));
+        return execution.run(
+                spec,
+                in -> refusingEmptyKey(code, in),
+                new Invocation(execution, command, scriptDatabase, withResp3, this));
+    }
+
+    /** Runs a command of a script. Such a command finds the empty key absent, and fails if it creates that key. */
+    private static Reply refusingEmptyKey(DataCommand code, Invocation in) {
+        Reply reply = code.run(in);
+        if (in.keyspace().isChanged(EMPTY_KEY)) {
+            throw Databases.invalid(in.database, new byte[0]);
+        }
+        return reply;
     }
 
     /**

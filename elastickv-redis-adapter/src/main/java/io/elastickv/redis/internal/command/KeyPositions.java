@@ -16,6 +16,13 @@ final class KeyPositions {
 
     private @Nullable Function<Arguments, List<Bytes>> moreKeys;
 
+    /** Whether names that cannot be keys are left out instead of refused. */
+    private boolean skipsInvalidNames;
+
+    void skipInvalidNames() {
+        skipsInvalidNames = true;
+    }
+
     void add(KeySpec part) {
         keys.add(part);
         boolean single = keys.size() == 1 && !part.movable() && !part.notKeys() && part.last() == 0;
@@ -45,7 +52,9 @@ final class KeyPositions {
         for (KeySpec part : keys) {
             if (!part.notKeys()) {
                 for (int index : part.indexes(call.arguments())) {
-                    result.add(call.key(index));
+                    if (!skipsInvalidNames || Databases.isValid(call.database(), call.raw(index))) {
+                        result.add(call.key(index));
+                    }
                 }
             }
         }

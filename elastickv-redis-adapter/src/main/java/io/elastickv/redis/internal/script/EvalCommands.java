@@ -75,6 +75,8 @@ final class EvalCommands {
                 .complexity("Depends on the script.")
                 .doc(summary, first + " numkeys [key [key ...]] [arg [arg ...]]")
                 .countedKeys(2, readOnly ? "RO access" : "RW access update")
+                // Libraries pass an empty string for a key that the script does not need.
+                .mayIgnoreKeys()
                 // A script can use keys that it does not declare, so no command of the connection may overtake it.
                 .alone();
     }
