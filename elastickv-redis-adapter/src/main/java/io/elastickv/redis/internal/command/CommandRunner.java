@@ -57,6 +57,9 @@ public final class CommandRunner {
     /** The cluster version that introduced collections and hidden keys. */
     private static final int COLLECTIONS_VERSION = 3;
 
+    /** The cluster version that introduced the HyperLogLog commands. */
+    private static final int FOURTH_VERSION = 4;
+
     /** The expected size from which a reply waits for memory before it is built. */
     private static final int LARGE_REPLY_BYTES = 1 << 20;
 
@@ -134,8 +137,31 @@ public final class CommandRunner {
 
     /** Returns the error for a feature that needs cluster version 3. */
     static CommandException unsupported(String feature) {
-        return new CommandException("ERR " + feature + " needs cluster version 3, which is not active yet:"
-                + " finish the upgrade of all nodes");
+        return needsVersion(COLLECTIONS_VERSION, feature);
+    }
+
+    /** Returns the error for a feature that needs a cluster version which is not active. */
+    static CommandException needsVersion(int version, String feature) {
+        return new CommandException("ERR " + feature + " needs cluster version " + version
+                + ", which is not active yet: finish the upgrade of all nodes");
+    }
+
+    /**
+     * Returns a future that completes when this node knows that cluster version 4 is active. The future fails at once
+     * if the upgrade is on hold or a node runs an older release.
+     */
+    private CompletableFuture<?> whenFourthVersionActive(String feature) {
+        NodeInternals node = internals;
+        if (node == null) {
+            return CompletableFuture.failedFuture(needsVersion(FOURTH_VERSION, feature));
+        }
+        return server.offLoop(() -> server.node().admin().upgradeStatus(server.timeout()))
+                .thenCompose(status -> {
+                    if (isBeforeUpgrade(status, FOURTH_VERSION)) {
+                        throw needsVersion(FOURTH_VERSION, feature);
+                    }
+                    return node.awaitFourthVersion();
+                });
     }
 
     /**
@@ -155,7 +181,7 @@ public final class CommandRunner {
             return CompletableFuture.completedFuture(null);
         }
         return server.offLoop(() -> server.node().admin().upgradeStatus(server.timeout()))
-                .thenCompose(status -> isBeforeUpgrade(status)
+                .thenCompose(status -> isBeforeUpgrade(status, COLLECTIONS_VERSION)
                         ? CompletableFuture.completedFuture(0L)
                         : node.size(HiddenKeys.SETTING).exceptionally(failure -> {
                             if (status.activeVersion() >= COLLECTIONS_VERSION) {
@@ -185,7 +211,7 @@ public final class CommandRunner {
                         return node.size(HiddenKeys.SETTING).thenApply(ignored -> false);
                     }
                     versionLearned = true;
-                    return CompletableFuture.completedFuture(isBeforeUpgrade(status));
+                    return CompletableFuture.completedFuture(isBeforeUpgrade(status, COLLECTIONS_VERSION));
                 });
     }
 
@@ -205,10 +231,9 @@ public final class CommandRunner {
         });
     }
 
-    private static boolean isBeforeUpgrade(UpgradeStatus status) {
-        return status.activeVersion() < COLLECTIONS_VERSION
-                && (status.held()
-                        || status.nodeVersions().values().stream().anyMatch(version -> version < COLLECTIONS_VERSION));
+    private static boolean isBeforeUpgrade(UpgradeStatus status, int wanted) {
+        return status.activeVersion() < wanted
+                && (status.held() || status.nodeVersions().values().stream().anyMatch(version -> version < wanted));
     }
 
     /** Returns the node's internal operations, which themselves wait for the cluster version that they need. */
@@ -307,11 +332,16 @@ public final class CommandRunner {
         Set<Bytes> distinct = new LinkedHashSet<>();
         boolean scripts = false;
         String feature = null;
+        String newFeature = null;
         try {
             for (Request.Step step : steps) {
                 CommandSpec spec = table.resolve(step.arguments());
                 if (!supportsCollections() && !STRING_GROUPS.contains(spec.group())) {
                     feature = "the command '" + spec.fullName() + "'";
+                }
+                if (spec.group().equals(HyperLogLogCommands.GROUP)
+                        && (internals == null || !internals.isFourthVersionActive())) {
+                    newFeature = "the command '" + spec.fullName() + "'";
                 }
                 scripts |= spec.categories().contains("scripting");
                 Collections.addAll(distinct, spec.keysOf(Arguments.of(step.arguments(), step.database())));
@@ -327,6 +357,9 @@ public final class CommandRunner {
         String rules = scripts ? Permissions.rulesForScripts(user) : "";
         Request request = new Request(
                 steps, mayBlock, wokenBy, rules, watched, table.hints().thresholds());
+        if (newFeature != null) {
+            return whenFourthVersionActive(newFeature).thenCompose(active -> submit(request, keys));
+        }
         return feature == null ? submit(request, keys) : submitIfSupported(feature, request, keys);
     }
 

@@ -26,6 +26,7 @@ public final class Commands {
         LcsCommand.define(table);
         NodeInternals internals = NodeInternals.find(server.node()).orElse(null);
         BitCommands.define(table, () -> internals != null && internals.supportsCollections());
+        new HyperLogLogCommands(() -> internals != null && internals.isFourthVersionActive()).define(table);
         HashCommands.define(table);
         ListCommands.define(table);
         SetCommands.define(table);

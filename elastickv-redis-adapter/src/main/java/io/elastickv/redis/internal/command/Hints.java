@@ -191,7 +191,8 @@ final class Hints {
                 valueOf("zset-max-listpack-entries"),
                 valueOf("zset-max-listpack-value"),
                 valueOf("stream-node-max-entries"),
-                valueOf("stream-node-max-bytes"));
+                valueOf("stream-node-max-bytes"),
+                valueOf("hll-sparse-max-bytes"));
     }
 
     private long valueOf(String name) {

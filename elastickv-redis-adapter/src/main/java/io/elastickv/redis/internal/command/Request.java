@@ -68,20 +68,26 @@ record Request(
             out.writeLong(thresholds.sortedSetMemberBytes());
             out.writeLong(thresholds.streamBlockEntries());
             out.writeLong(thresholds.streamBlockBytes());
+            // An adapter of cluster version 3 neither sends nor reads this last field.
+            if (thresholds.sparseSketchBytes() != Thresholds.DEFAULT.sparseSketchBytes()) {
+                out.writeLong(thresholds.sparseSketchBytes());
+            }
         }
     }
 
     private static Thresholds readThresholds(Wire.In in) {
-        return in.readBoolean()
-                ? new Thresholds(
-                        in.readLong(),
-                        in.readLong(),
-                        in.readLong(),
-                        in.readLong(),
-                        in.readLong(),
-                        in.readLong(),
-                        in.readLong())
-                : Thresholds.DEFAULT;
+        if (!in.readBoolean()) {
+            return Thresholds.DEFAULT;
+        }
+        Thresholds read = new Thresholds(
+                in.readLong(),
+                in.readLong(),
+                in.readLong(),
+                in.readLong(),
+                in.readLong(),
+                in.readLong(),
+                in.readLong());
+        return in.hasMore() ? read.withSparseSketchBytes(in.readLong()) : read;
     }
 
     /**

@@ -92,6 +92,10 @@ final class Wire {
             this.bytes = UnsafeBytes.array(bytes);
         }
 
+        boolean hasMore() {
+            return position < bytes.length;
+        }
+
         byte readByte() {
             if (position == bytes.length) {
                 throw malformed();

@@ -62,6 +62,13 @@ class WireTest {
     }
 
     @Test
+    void theSizeOfASparseHyperLogLogFollowsTheOtherThresholds() {
+        Bytes encoded = bytes(REQUEST_HEX + " 0000000000000008");
+        assertThat(Request.decode(encoded).thresholds()).isEqualTo(new Thresholds(1, 2, 3, 4, 5, 6, 7, 8));
+        assertThat(Request.decode(encoded).encode()).isEqualTo(encoded);
+    }
+
+    @Test
     void aLaterFormatAndAnOversizedReplyAreDeclined() {
         assertThat(Request.decode(bytes("02"))).isNull();
         assertThat(ReplyCodec.encode(Reply.bulk(new byte[Limits.MAX_VALUE_BYTES])))
