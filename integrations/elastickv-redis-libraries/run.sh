@@ -48,7 +48,7 @@ start_demo() {
 }
 
 if (($# == 0)); then
-    set -- bullmq socketio rate-limiter-flexible redlock keyv celery rq django-redis
+    set -- bullmq queue-cleanup socketio rate-limiter-flexible redlock keyv celery rq django-redis
 fi
 [[ -n ${REDIS_ADDRESSES:-} ]] || start_demo
 

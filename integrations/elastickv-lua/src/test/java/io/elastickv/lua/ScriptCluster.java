@@ -18,11 +18,13 @@ final class ScriptCluster {
 
     private static final List<RedisAdapter> ADAPTERS = new ArrayList<>();
 
+    private static final LocalCluster CLUSTER =
+            LocalCluster.builder().nodes(3).shards(3).startAndAwaitReady();
+
     static {
-        LocalCluster cluster = LocalCluster.builder().nodes(3).shards(3).startAndAwaitReady();
         for (int i = 0; i < 3; i++) {
-            await().atMost(TIMEOUT).until(NodeInternals.of(cluster.node(i))::supportsCollections);
-            ADAPTERS.add(RedisAdapter.builder(cluster.node(i))
+            await().atMost(TIMEOUT).until(NodeInternals.of(CLUSTER.node(i))::supportsCollections);
+            ADAPTERS.add(RedisAdapter.builder(CLUSTER.node(i))
                     .bind("127.0.0.1", 0)
                     .timeout(TIMEOUT)
                     .scriptMemoryLimit(8 << 20)
@@ -32,11 +34,18 @@ final class ScriptCluster {
         }
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             ADAPTERS.forEach(RedisAdapter::close);
-            cluster.close();
+            CLUSTER.close();
         }));
     }
 
     private ScriptCluster() {}
+
+    /** Returns the number of operations that all nodes have sent to shards. */
+    static long requests() {
+        return CLUSTER.running().stream()
+                .mapToLong(node -> node.callMetrics().operations())
+                .sum();
+    }
 
     static int port(int node) {
         return ADAPTERS.get(node).address().getPort();
