@@ -69,6 +69,7 @@ public interface DistributedSet<E> extends Iterable<E> {
      * Removes a random member. Concurrent callers receive different members.
      *
      * @return the removed member, or an empty optional if the set is empty
+     * @throws CodecException if the codec cannot decode the member, which then stays in the set
      */
     Optional<E> pop();
 

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Each operation is atomic and linearizable, and fails in the same ways as the operations of the
  * {@link KeyValueStore}. Two members are equal if the codec encodes them to the same bytes. An encoded member may have
  * at most 64 KiB. All members are stored in one shard. While some nodes still run a release without sets, the methods
- * fail with {@link UnavailableException}.
+ * fail with {@link UnavailableException}. The same applies to {@link #addIfHigher}, {@link #addIfLower} and
+ * {@link #descendingRangeByScore} while some nodes run a release without these methods.
  *
  * @param <E> the type of the members
  */
@@ -41,6 +42,80 @@ public interface DistributedSortedSet<E> extends Iterable<DistributedSortedSet.S
      * @param score the score
      */
     record Scored<E>(E member, double score) {}
+
+    /**
+     * A range of scores whose bounds may be exclusive. For example, {@code ScoreRange.all().above(10).atMost(20)}
+     * contains 20 but not 10. An exclusive bound is represented by the adjacent {@code double} inside the range.
+     *
+     * @param min the lowest score, inclusive
+     * @param max the highest score, inclusive; the range is empty if this score is less than {@code min}
+     */
+    record ScoreRange(double min, double max) {
+        private static final ScoreRange EMPTY = new ScoreRange(Double.POSITIVE_INFINITY, Double.NEGATIVE_INFINITY);
+
+        /**
+         * Creates a range with two inclusive bounds.
+         *
+         * @param min the lowest score
+         * @param max the highest score
+         * @throws InvalidRequestException if a bound is NaN
+         */
+        public ScoreRange {
+            if (Double.isNaN(min) || Double.isNaN(max)) {
+                throw new InvalidRequestException(
+                        InvalidRequestException.Reason.INVALID_ARGUMENT, "score = NaN: must be a number");
+            }
+        }
+
+        /**
+         * Returns the range of all scores, including the infinite scores.
+         *
+         * @return the range
+         */
+        public static ScoreRange all() {
+            return new ScoreRange(Double.NEGATIVE_INFINITY, Double.POSITIVE_INFINITY);
+        }
+
+        /**
+         * Returns the part of this range that is greater than or equal to a score.
+         *
+         * @param score the inclusive lower bound
+         * @return the narrower range
+         */
+        public ScoreRange atLeast(double score) {
+            return new ScoreRange(Math.max(min, score), max);
+        }
+
+        /**
+         * Returns the part of this range that is greater than a score.
+         *
+         * @param score the exclusive lower bound
+         * @return the narrower range
+         */
+        public ScoreRange above(double score) {
+            return score == Double.POSITIVE_INFINITY ? EMPTY : atLeast(Math.nextUp(score));
+        }
+
+        /**
+         * Returns the part of this range that is less than or equal to a score.
+         *
+         * @param score the inclusive upper bound
+         * @return the narrower range
+         */
+        public ScoreRange atMost(double score) {
+            return new ScoreRange(min, Math.min(max, score));
+        }
+
+        /**
+         * Returns the part of this range that is less than a score.
+         *
+         * @param score the exclusive upper bound
+         * @return the narrower range
+         */
+        public ScoreRange below(double score) {
+            return score == Double.NEGATIVE_INFINITY ? EMPTY : atMost(Math.nextDown(score));
+        }
+    }
 
     /**
      * Returns the name of this set.
@@ -66,6 +141,32 @@ public interface DistributedSortedSet<E> extends Iterable<DistributedSortedSet.S
      * @throws InvalidRequestException if a score is NaN
      */
     boolean add(E member, double score);
+
+    /**
+     * Adds a member, or changes its score if the given score is higher than the current score.
+     *
+     * @param member the member to add
+     * @param score the score, which may be infinite
+     * @return whether the member is new or its score has changed
+     * @throws InvalidRequestException if the score is NaN
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default boolean addIfHigher(E member, double score) {
+        throw new UnsupportedOperationException("addIfHigher");
+    }
+
+    /**
+     * Adds a member, or changes its score if the given score is lower than the current score.
+     *
+     * @param member the member to add
+     * @param score the score, which may be infinite
+     * @return whether the member is new or its score has changed
+     * @throws InvalidRequestException if the score is NaN
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default boolean addIfLower(E member, double score) {
+        throw new UnsupportedOperationException("addIfLower");
+    }
 
     /**
      * Adds several members, or changes their scores, atomically.
@@ -140,6 +241,29 @@ public interface DistributedSortedSet<E> extends Iterable<DistributedSortedSet.S
     List<Scored<E>> rangeByScore(double min, double max, int limit);
 
     /**
+     * Reads the members with the lowest scores within a range, in ascending order.
+     *
+     * @param scores the range of scores
+     * @param limit the maximum number of members, from 0 to 10,000
+     * @return an unmodifiable list of the members and their scores
+     */
+    default List<Scored<E>> rangeByScore(ScoreRange scores, int limit) {
+        return rangeByScore(scores.min(), scores.max(), limit);
+    }
+
+    /**
+     * Reads the members with the highest scores within a range, in descending order.
+     *
+     * @param scores the range of scores
+     * @param limit the maximum number of members, from 0 to 10,000
+     * @return an unmodifiable list of the members and their scores
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default List<Scored<E>> descendingRangeByScore(ScoreRange scores, int limit) {
+        throw new UnsupportedOperationException("descendingRangeByScore");
+    }
+
+    /**
      * Counts the members whose scores are within two bounds, without reading those members.
      *
      * @param min the lowest score, inclusive
@@ -147,6 +271,16 @@ public interface DistributedSortedSet<E> extends Iterable<DistributedSortedSet.S
      * @return the number of members
      */
     long countByScore(double min, double max);
+
+    /**
+     * Counts the members whose scores are within a range, without reading those members.
+     *
+     * @param scores the range of scores
+     * @return the number of members
+     */
+    default long countByScore(ScoreRange scores) {
+        return countByScore(scores.min(), scores.max());
+    }
 
     /**
      * Removes the members whose scores are within two bounds atomically. The time is proportional to the number of
@@ -160,9 +294,20 @@ public interface DistributedSortedSet<E> extends Iterable<DistributedSortedSet.S
     long removeByScore(double min, double max);
 
     /**
+     * Removes the members whose scores are within a range, like {@link #removeByScore(double, double)}.
+     *
+     * @param scores the range of scores
+     * @return the number of members that were removed
+     */
+    default long removeByScore(ScoreRange scores) {
+        return removeByScore(scores.min(), scores.max());
+    }
+
+    /**
      * Removes the member with the lowest score.
      *
      * @return the removed member, or an empty optional if the set is empty
+     * @throws CodecException if the codec cannot decode the member, which then stays in the set
      */
     Optional<Scored<E>> popLowest();
 
@@ -170,6 +315,7 @@ public interface DistributedSortedSet<E> extends Iterable<DistributedSortedSet.S
      * Removes the member with the highest score.
      *
      * @return the removed member, or an empty optional if the set is empty
+     * @throws CodecException if the codec cannot decode the member, which then stays in the set
      */
     Optional<Scored<E>> popHighest();
 
@@ -262,6 +408,28 @@ public interface DistributedSortedSet<E> extends Iterable<DistributedSortedSet.S
         CompletableFuture<Boolean> add(E member, double score);
 
         /**
+         * Asynchronous form of {@link DistributedSortedSet#addIfHigher}.
+         *
+         * @param member the member to add
+         * @param score the score, which may be infinite
+         * @return a future that completes with whether the member is new or its score has changed
+         */
+        default CompletableFuture<Boolean> addIfHigher(E member, double score) {
+            return CompletableFuture.failedFuture(new UnsupportedOperationException("addIfHigher"));
+        }
+
+        /**
+         * Asynchronous form of {@link DistributedSortedSet#addIfLower}.
+         *
+         * @param member the member to add
+         * @param score the score, which may be infinite
+         * @return a future that completes with whether the member is new or its score has changed
+         */
+        default CompletableFuture<Boolean> addIfLower(E member, double score) {
+            return CompletableFuture.failedFuture(new UnsupportedOperationException("addIfLower"));
+        }
+
+        /**
          * Asynchronous form of {@link DistributedSortedSet#addAll}.
          *
          * @param scores at most 10,000 members and their scores
@@ -321,7 +489,7 @@ public interface DistributedSortedSet<E> extends Iterable<DistributedSortedSet.S
         CompletableFuture<List<Scored<E>>> descendingRange(long rank, int limit);
 
         /**
-         * Asynchronous form of {@link DistributedSortedSet#rangeByScore}.
+         * Asynchronous form of {@link DistributedSortedSet#rangeByScore(double, double, int)}.
          *
          * @param min the lowest score, inclusive
          * @param max the highest score, inclusive
@@ -331,7 +499,29 @@ public interface DistributedSortedSet<E> extends Iterable<DistributedSortedSet.S
         CompletableFuture<List<Scored<E>>> rangeByScore(double min, double max, int limit);
 
         /**
-         * Asynchronous form of {@link DistributedSortedSet#countByScore}.
+         * Asynchronous form of {@link DistributedSortedSet#rangeByScore(ScoreRange, int)}.
+         *
+         * @param scores the range of scores
+         * @param limit the maximum number of members, from 0 to 10,000
+         * @return a future that completes with an unmodifiable list of the members and their scores
+         */
+        default CompletableFuture<List<Scored<E>>> rangeByScore(ScoreRange scores, int limit) {
+            return rangeByScore(scores.min(), scores.max(), limit);
+        }
+
+        /**
+         * Asynchronous form of {@link DistributedSortedSet#descendingRangeByScore(ScoreRange, int)}.
+         *
+         * @param scores the range of scores
+         * @param limit the maximum number of members, from 0 to 10,000
+         * @return a future that completes with an unmodifiable list of the members and their scores
+         */
+        default CompletableFuture<List<Scored<E>>> descendingRangeByScore(ScoreRange scores, int limit) {
+            return CompletableFuture.failedFuture(new UnsupportedOperationException("descendingRangeByScore"));
+        }
+
+        /**
+         * Asynchronous form of {@link DistributedSortedSet#countByScore(double, double)}.
          *
          * @param min the lowest score, inclusive
          * @param max the highest score, inclusive
@@ -340,13 +530,33 @@ public interface DistributedSortedSet<E> extends Iterable<DistributedSortedSet.S
         CompletableFuture<Long> countByScore(double min, double max);
 
         /**
-         * Asynchronous form of {@link DistributedSortedSet#removeByScore}.
+         * Asynchronous form of {@link DistributedSortedSet#countByScore(ScoreRange)}.
+         *
+         * @param scores the range of scores
+         * @return a future that completes with the number of members
+         */
+        default CompletableFuture<Long> countByScore(ScoreRange scores) {
+            return countByScore(scores.min(), scores.max());
+        }
+
+        /**
+         * Asynchronous form of {@link DistributedSortedSet#removeByScore(double, double)}.
          *
          * @param min the lowest score, inclusive
          * @param max the highest score, inclusive
          * @return a future that completes with the number of members that were removed
          */
         CompletableFuture<Long> removeByScore(double min, double max);
+
+        /**
+         * Asynchronous form of {@link DistributedSortedSet#removeByScore(ScoreRange)}.
+         *
+         * @param scores the range of scores
+         * @return a future that completes with the number of members that were removed
+         */
+        default CompletableFuture<Long> removeByScore(ScoreRange scores) {
+            return removeByScore(scores.min(), scores.max());
+        }
 
         /**
          * Asynchronous form of {@link DistributedSortedSet#popLowest}.

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.elastickv.api.Codec;
 import io.elastickv.api.CodecException;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedSet;
 import io.elastickv.api.DistributedSortedSet;
+import io.elastickv.api.DistributedSortedSet.ScoreRange;
 import io.elastickv.api.DistributedSortedSet.Scored;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.InvalidRequestException;
@@ -19,14 +21,19 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests sets and sorted sets on three members and a node without storage. */
 final class SetsIT extends ServicesFixture {
+    private static final Codec<Long> OWN_CODEC = Codecs.of("Long", Codecs.int64()::encode, Codecs.int64()::decode);
 
     private static List<Long> numbers(long from, long to) {
         return LongStream.range(from, to).boxed().toList();
@@ -185,6 +192,103 @@ final class SetsIT extends ServicesFixture {
 
         node.store().put(b("set:taken"), b("text"));
         assertRefused(() -> client.set("taken", Codecs.utf8()).add("a"), "set taken: the key holds a string");
+    }
+
+    @Test
+    void rangesOfScoresMayBeExclusiveAndDescending() {
+        DistributedSortedSet<String> set = client.sortedSet("bounds", Codecs.utf8());
+        double infinity = Double.POSITIVE_INFINITY;
+        ScoreRange all = ScoreRange.all();
+        assertThat(set.descendingRangeByScore(all, 9)).isEmpty();
+        set.addAll(Map.of("bottom", -infinity, "zero", -0.0, "a", 1.0, "b", 1.0, "c", 2.0, "top", infinity));
+        assertThat(set.descendingRangeByScore(all.atLeast(1).below(infinity), 9))
+                .extracting(Scored::member)
+                .containsExactly("c", "b", "a");
+        assertThat(set.async().descendingRangeByScore(all.below(2), 1).join()).containsExactly(new Scored<>("b", 1));
+        assertThat(set.descendingRangeByScore(all.below(-infinity), 9)).isEmpty();
+        assertThat(set.descendingRangeByScore(all.above(1).below(2), 9)).isEmpty();
+        assertThat(set.rangeByScore(all.above(-infinity).atMost(0), 9))
+                .extracting(Scored::member)
+                .containsExactly("zero");
+        assertThat(List.of(all.above(0), all.below(0), all.above(infinity), all.atLeast(infinity)))
+                .extracting(scores -> set.countByScore(scores))
+                .containsExactly(4L, 1L, 0L, 1L);
+        assertThat(set.async().removeByScore(all.above(1)).join()).isEqualTo(2);
+        assertRefused(() -> all.above(Double.NaN), "NaN");
+    }
+
+    @Test
+    void addIfHigherKeepsTheBestOfConcurrentScores() {
+        AtomicInteger next = new AtomicInteger();
+        onAllNodes(
+                10,
+                through ->
+                        through.sortedSet("best", Codecs.utf8()).addIfHigher("ann", next.getAndIncrement() * 7 % 40));
+        DistributedSortedSet<String> set = client.sortedSet("best", Codecs.utf8());
+        assertThat(set.score("ann")).hasValue(39);
+        assertThat(set.async().addIfHigher("ann", 39).join()).isFalse();
+        assertThat(set.async().addIfLower("ann", 40).join()).isFalse();
+        List<Boolean> changed = client.store()
+                .transact(tx -> List.of(
+                        set.in(tx).addIfHigher("bob", -5),
+                        set.in(tx).addIfHigher("bob", -6),
+                        set.in(tx).addIfLower("ann", 3)));
+        assertThat(changed).containsExactly(true, false, true);
+        assertThat(set.stream()).containsExactly(new Scored<>("bob", -5), new Scored<>("ann", 3));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aPopLeavesAMemberThatItCannotDecode(boolean leaderHasTheCodec) {
+        Codec<Long> codec = leaderHasTheCodec ? Codecs.int64() : OWN_CODEC;
+        node.set("unreadable", Codecs.utf8()).add("text");
+        node.sortedSet("unreadable", Codecs.utf8()).add("text", 1);
+        DistributedSet<Long> set = client.set("unreadable", codec);
+        DistributedSortedSet<Long> sorted = client.sortedSet("unreadable", codec);
+        assertThatThrownBy(set::pop).isInstanceOf(CodecException.class);
+        assertThatThrownBy(sorted::popLowest).isInstanceOf(CodecException.class);
+        assertThatThrownBy(set.async().pop()::join).hasCauseInstanceOf(CodecException.class);
+        assertThatThrownBy(sorted.async().popHighest()::join).hasCauseInstanceOf(CodecException.class);
+        client.store().transact(tx -> {
+            assertThatThrownBy(set.in(tx)::pop).isInstanceOf(CodecException.class);
+            assertThatThrownBy(sorted.in(tx)::popLowest).isInstanceOf(CodecException.class);
+            return true;
+        });
+        assertThat(node.set("unreadable", Codecs.utf8()).pop()).contains("text");
+        assertThat(node.sortedSet("unreadable", Codecs.utf8()).popLowest()).contains(new Scored<>("text", 1));
+    }
+
+    @Test
+    void anErrorOfTheCodecFailsTheFuture() {
+        node.sortedSet("errors", Codecs.utf8()).add("a", 1);
+        Codec<String> broken = Codecs.of(
+                "Broken",
+                member -> {
+                    throw new NoClassDefFoundError();
+                },
+                bytes -> {
+                    throw new NoClassDefFoundError();
+                });
+        DistributedSortedSet.Async<String> set =
+                client.sortedSet("errors", broken).async();
+        for (CompletableFuture<?> reading : List.of(set.popLowest(), set.range(0, 1), set.forEach(member -> {}))) {
+            assertThatThrownBy(reading::join).hasCauseInstanceOf(CodecException.class);
+        }
+        assertThat(set.add("b", 1)).isCompletedExceptionally();
+        assertThat(set.size().join()).isOne();
+    }
+
+    @Test
+    void concurrentPopsWithTheApplicationsCodecReturnEachMemberOnce() {
+        node.sortedSet("popped", OWN_CODEC).addAll(numbers(0, 40).stream().collect(Collectors.toMap(n -> n, n -> 0.0)));
+        Set<Long> popped = ConcurrentHashMap.newKeySet();
+        onAllNodes(
+                10,
+                through -> popped.add(through.sortedSet("popped", OWN_CODEC)
+                        .popLowest()
+                        .orElseThrow()
+                        .member()));
+        assertThat(popped).containsExactlyInAnyOrderElementsOf(numbers(0, 40));
     }
 
     private static void assertRefused(Runnable call, String message) {

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.client.set;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.Codec;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnsafeBytes;
@@ -17,7 +18,10 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.DoublePredicate;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Performs one {@link SetRequest} in a transaction, either at the shard's leader or in the application's own body. */
 final class SetOperations {
@@ -40,15 +44,17 @@ final class SetOperations {
         this.request = request;
     }
 
-    static SetReply perform(Transaction tx, Scheduler scheduler, Bytes key, SetRequest request) {
+    /** @param toResult converts the reply. If this function throws, the operation writes nothing. */
+    static <R extends @Nullable Object> R perform(
+            Transaction tx, Scheduler scheduler, Bytes key, SetRequest request, Function<SetReply, R> toResult) {
         try {
-            return new SetOperations(tx, scheduler, key, request).perform();
+            return new SetOperations(tx, scheduler, key, request).perform(toResult);
         } catch (WrongTypeException e) {
-            return SetReply.refused(String.valueOf(e.getMessage()));
+            return toResult.apply(SetReply.refused(String.valueOf(e.getMessage())));
         }
     }
 
-    private SetReply perform() {
+    private <R extends @Nullable Object> R perform(Function<SetReply, R> toResult) {
         long size = request.sorted() ? sortedSet().size() : set().size();
         SetReply reply = switch (request.operation()) {
             case SIZE -> SetReply.of(size);
@@ -58,7 +64,8 @@ final class SetOperations {
             case EXPIRE_AT -> expire(Expiry.at(Instant.ofEpochMilli(request.number())));
             default -> request.sorted() ? perform(sortedSet()) : perform(set());
         };
-        if (keyspace.changeCount() > 0) {
+        R result = toResult.apply(reply);
+        if (keyspace.changeCount() > 0 && !popsUnreadableMember(reply)) {
             keyspace.flush();
             if (!keyspace.exists(key)) {
                 tx.delete(directoryKey());
@@ -66,7 +73,21 @@ final class SetOperations {
                 tx.put(directoryKey(), key);
             }
         }
-        return reply;
+        return result;
+    }
+
+    /** Such a member stays in the set. The caller still gets the member, and reports the failure of its own codec. */
+    private boolean popsUnreadableMember(SetReply reply) {
+        if (!request.isPop()) {
+            return false;
+        }
+        Codec<?> codec = SetRequest.CODECS_OF_LEADER.get((int) request.number());
+        try {
+            reply.members().forEach(member -> codec.decode(member.bytes()));
+            return false;
+        } catch (RuntimeException e) {
+            return true;
+        }
     }
 
     private SetValue set() {
@@ -114,6 +135,8 @@ final class SetOperations {
                 .toList());
         return switch (request.operation()) {
             case ADD -> count(member -> set.put(member.array(), member.score()) == null);
+            case ADD_IF_HIGHER -> count(member -> putIf(set, member, current -> member.score() > current));
+            case ADD_IF_LOWER -> count(member -> putIf(set, member, current -> member.score() < current));
             case REMOVE -> count(member -> set.remove(member.array()));
             case FIND -> {
                 Double score = set.score(first().array());
@@ -147,6 +170,16 @@ final class SetOperations {
         return SetReply.of(count);
     }
 
+    /** Writes a member if the member is new or its current score meets a condition. */
+    private static boolean putIf(SortedSetValue set, Member member, DoublePredicate replaces) {
+        Double current = set.score(member.array());
+        if (current != null && !replaces.test(current)) {
+            return false;
+        }
+        set.put(member.array(), member.score());
+        return true;
+    }
+
     private static SetReply pop(SortedSetValue set, boolean highest) {
         return SetReply.of(
                 0, set.pop(1, highest).stream().map(SetOperations::member).toList());
@@ -166,6 +199,9 @@ final class SetOperations {
         long to = Math.max(from, set.rankOfScore(request.members().get(1).score(), true));
         if (request.operation() == SetRequest.Operation.RANGE_BY_SCORE) {
             return range(set.from(from, false), Math.min(to - from, request.limit()));
+        }
+        if (request.operation() == SetRequest.Operation.DESCENDING_RANGE_BY_SCORE) {
+            return range(set.from(to - 1, true), Math.min(to - from, request.limit()));
         }
         if (request.operation() == SetRequest.Operation.REMOVE_BY_SCORE) {
             set.removeRange(from, to);

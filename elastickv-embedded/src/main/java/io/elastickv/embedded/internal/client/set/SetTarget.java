@@ -2,10 +2,10 @@ package io.elastickv.embedded.internal.client.set;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
-import io.elastickv.api.CodecException;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.Transaction;
 import io.elastickv.embedded.internal.client.ApiMapping;
+import io.elastickv.embedded.internal.client.Decoding;
 import io.elastickv.embedded.internal.client.set.SetRequest.Operation;
 import io.elastickv.embedded.internal.command.ExpiryChange;
 import io.elastickv.embedded.internal.common.Futures;
@@ -62,16 +62,35 @@ record SetTarget<E>(
     }
 
     <R extends @Nullable Object> R run(Call<R> call) {
-        return result(
-                call,
-                transaction == null ? sets.call(key, call.request()) : sets.callIn(transaction, key, call.request()));
+        Function<SetReply, R> toResult = reply -> result(call, reply);
+        if (transaction != null) {
+            return sets.callIn(transaction, key, call.request(), toResult);
+        }
+        return mustDecodeFirst(call)
+                ? sets.removeHere(key, call.request(), toResult)
+                : toResult.apply(sets.call(key, call.request()));
+    }
+
+    /**
+     * Returns whether a call pops a member, and the leader cannot check that the codec will decode the member. Such a
+     * call runs on this node, and decodes the member before the commit.
+     */
+    private boolean mustDecodeFirst(Call<?> call) {
+        if (!call.request().isPop()) {
+            return false;
+        }
+        int known = SetRequest.CODECS_OF_LEADER.indexOf(codec);
+        return known < 0 || (known > 0 && !sets.leadersCheckPops());
     }
 
     /** Starts a call. If the arguments are invalid, the future fails. */
     <R extends @Nullable Object> CompletableFuture<R> start(Supplier<Call<R>> definition) {
         return Futures.guarded(() -> {
             Call<R> call = definition.get();
-            return sets.callAsync(key, call.request()).thenApply(reply -> result(call, reply));
+            Function<SetReply, R> toResult = reply -> result(call, reply);
+            return mustDecodeFirst(call)
+                    ? sets.removeHereAsync(key, call.request(), toResult)
+                    : sets.callAsync(key, call.request()).thenApply(toResult);
         });
     }
 
@@ -109,6 +128,11 @@ record SetTarget<E>(
 
     Call<Integer> removeAll(Collection<? extends E> members) {
         return onAll(Operation.REMOVE, members, member -> encode(member, 0));
+    }
+
+    /** Returns a request that names this set's codec if the leader has that codec. */
+    SetRequest pop(Operation operation) {
+        return request(operation, Math.max(0, SetRequest.CODECS_OF_LEADER.indexOf(codec)), 0, List.of());
     }
 
     Call<Long> size() {
@@ -149,12 +173,7 @@ record SetTarget<E>(
     }
 
     E decode(Member member) {
-        try {
-            return Objects.requireNonNull(codec.decode(member.bytes()));
-        } catch (RuntimeException e) {
-            throw new CodecException(this + ": a member cannot be read as " + codec.typeName() + " ("
-                    + member.bytes().length() + " bytes, " + e.getClass().getSimpleName() + ")");
-        }
+        return Decoding.decode(codec, member.bytes(), () -> this + ": a member");
     }
 
     @Override

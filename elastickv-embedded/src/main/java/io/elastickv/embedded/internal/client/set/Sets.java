@@ -8,14 +8,17 @@ import io.elastickv.api.Functions;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.embedded.internal.client.RequiredVersion;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Creates the sets and sorted sets of a node, and sends their requests to the leader. Thread-safe. */
 public final class Sets {
@@ -33,7 +36,7 @@ public final class Sets {
             if (!request.addsData()) {
                 NodeInternals.allowOnFullNode(tx);
             }
-            return encode(SetOperations.perform(tx, store.scheduler(), keys.get(0), request));
+            return SetOperations.perform(tx, store.scheduler(), keys.get(0), request, Sets::encode);
         });
     }
 
@@ -46,22 +49,44 @@ public final class Sets {
     }
 
     SetReply call(Bytes key, SetRequest request) {
-        awaitThirdVersion();
+        await(request.clusterVersion());
         return decode(functions.transact(FUNCTION, List.of(key), encode(request)));
     }
 
     CompletableFuture<SetReply> callAsync(Bytes key, SetRequest request) {
         Bytes argument = encode(request);
-        CompletableFuture<Bytes> answer = store.isActive(ClusterVersion.THIRD)
-                ? functions.transactAsync(FUNCTION, List.of(key), argument)
-                : ThirdVersion.await(store)
-                        .thenCompose(active -> functions.transactAsync(FUNCTION, List.of(key), argument));
-        return answer.thenApply(Sets::decode);
+        return since(request.clusterVersion(), () -> functions.transactAsync(FUNCTION, List.of(key), argument))
+                .thenApply(Sets::decode);
     }
 
-    SetReply callIn(Transaction tx, Bytes key, SetRequest request) {
-        awaitThirdVersion();
-        return SetOperations.perform(tx, store.scheduler(), key, request);
+    /** Performs a request on this node, so the leader need not know the operation. */
+    <R extends @Nullable Object> R callIn(
+            Transaction tx, Bytes key, SetRequest request, Function<SetReply, R> toResult) {
+        await(ClusterVersion.THIRD);
+        return SetOperations.perform(tx, store.scheduler(), key, request, toResult);
+    }
+
+    /** Performs a removal in a transaction of this node, which commits only if {@code toResult} does not throw. */
+    <R extends @Nullable Object> R removeHere(Bytes key, SetRequest request, Function<SetReply, R> toResult) {
+        await(ClusterVersion.THIRD);
+        return store.blocking().transact(List.of(key), removal(key, request, toResult));
+    }
+
+    <R extends @Nullable Object> CompletableFuture<R> removeHereAsync(
+            Bytes key, SetRequest request, Function<SetReply, R> toResult) {
+        return since(ClusterVersion.THIRD, () -> store.async().transact(List.of(key), removal(key, request, toResult)));
+    }
+
+    private <R extends @Nullable Object> Function<Transaction, R> removal(
+            Bytes key, SetRequest request, Function<SetReply, R> toResult) {
+        return tx -> {
+            NodeInternals.allowOnFullNode(tx);
+            return SetOperations.perform(tx, store.scheduler(), key, request, toResult);
+        };
+    }
+
+    boolean leadersCheckPops() {
+        return store.isActive(ClusterVersion.FOURTH);
     }
 
     /** Runs a task on the node's callback executor. */
@@ -69,10 +94,16 @@ public final class Sets {
         store.callback(task);
     }
 
-    private void awaitThirdVersion() {
-        if (!store.isActive(ClusterVersion.THIRD)) {
-            store.await(false, ThirdVersion::await);
+    private void await(int version) {
+        if (!store.isActive(version)) {
+            store.await(false, here -> RequiredVersion.await(here, version));
         }
+    }
+
+    private <R extends @Nullable Object> CompletableFuture<R> since(int version, Supplier<CompletableFuture<R>> call) {
+        return store.isActive(version)
+                ? call.get()
+                : RequiredVersion.await(store, version).thenCompose(active -> call.get());
     }
 
     private static Bytes encode(Writable message) {

@@ -24,7 +24,7 @@ final class StoreSet<E> extends AbstractStoreSet<E> implements DistributedSet<E>
 
     private Call<Optional<E>> popping() {
         return new Call<>(
-                target.request(Operation.POP),
+                target.pop(Operation.POP),
                 reply -> reply.members().stream().findFirst().map(target::decode));
     }
 

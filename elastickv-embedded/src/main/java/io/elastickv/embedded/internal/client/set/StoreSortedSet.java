@@ -66,8 +66,8 @@ final class StoreSortedSet<E> extends AbstractStoreSet<E> implements Distributed
         return new Call<>(target.request(operation, rank, limit, List.of()), this::decodeAll);
     }
 
-    private Call<List<Scored<E>>> byScore(double min, double max, int limit) {
-        return new Call<>(target.request(Operation.RANGE_BY_SCORE, 0, limit, bounds(min, max)), this::decodeAll);
+    private Call<List<Scored<E>>> byScore(Operation operation, double min, double max, int limit) {
+        return new Call<>(target.request(operation, 0, limit, bounds(min, max)), this::decodeAll);
     }
 
     private Call<Long> counting(Operation operation, double min, double max) {
@@ -76,12 +76,22 @@ final class StoreSortedSet<E> extends AbstractStoreSet<E> implements Distributed
 
     private Call<Optional<Scored<E>>> popping(Operation operation) {
         return new Call<>(
-                target.request(operation), reply -> decodeAll(reply).stream().findFirst());
+                target.pop(operation), reply -> decodeAll(reply).stream().findFirst());
     }
 
     @Override
     public boolean add(E member, double score) {
         return target.run(target.onOne(Operation.ADD, member, score));
+    }
+
+    @Override
+    public boolean addIfHigher(E member, double score) {
+        return target.run(target.onOne(Operation.ADD_IF_HIGHER, member, score));
+    }
+
+    @Override
+    public boolean addIfLower(E member, double score) {
+        return target.run(target.onOne(Operation.ADD_IF_LOWER, member, score));
     }
 
     @Override
@@ -121,7 +131,12 @@ final class StoreSortedSet<E> extends AbstractStoreSet<E> implements Distributed
 
     @Override
     public List<Scored<E>> rangeByScore(double min, double max, int limit) {
-        return target.run(byScore(min, max, limit));
+        return target.run(byScore(Operation.RANGE_BY_SCORE, min, max, limit));
+    }
+
+    @Override
+    public List<Scored<E>> descendingRangeByScore(ScoreRange scores, int limit) {
+        return target.run(byScore(Operation.DESCENDING_RANGE_BY_SCORE, scores.min(), scores.max(), limit));
     }
 
     @Override
@@ -167,6 +182,16 @@ final class StoreSortedSet<E> extends AbstractStoreSet<E> implements Distributed
         }
 
         @Override
+        public CompletableFuture<Boolean> addIfHigher(E member, double score) {
+            return target.start(() -> target.onOne(Operation.ADD_IF_HIGHER, member, score));
+        }
+
+        @Override
+        public CompletableFuture<Boolean> addIfLower(E member, double score) {
+            return target.start(() -> target.onOne(Operation.ADD_IF_LOWER, member, score));
+        }
+
+        @Override
         public CompletableFuture<Integer> addAll(Map<? extends E, Double> scores) {
             return target.start(() -> adding(scores));
         }
@@ -203,7 +228,12 @@ final class StoreSortedSet<E> extends AbstractStoreSet<E> implements Distributed
 
         @Override
         public CompletableFuture<List<Scored<E>>> rangeByScore(double min, double max, int limit) {
-            return target.start(() -> byScore(min, max, limit));
+            return target.start(() -> byScore(Operation.RANGE_BY_SCORE, min, max, limit));
+        }
+
+        @Override
+        public CompletableFuture<List<Scored<E>>> descendingRangeByScore(ScoreRange scores, int limit) {
+            return target.start(() -> byScore(Operation.DESCENDING_RANGE_BY_SCORE, scores.min(), scores.max(), limit));
         }
 
         @Override
