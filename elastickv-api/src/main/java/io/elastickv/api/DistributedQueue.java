@@ -29,7 +29,8 @@ import java.util.function.Consumer;
  * redeliveries are delivered when they are due, normally ahead of the other messages.
  *
  * <p>The methods fail in the same ways as the operations of the {@link KeyValueStore}. While some nodes still run a
- * release without queues, the methods fail with {@link UnavailableException}.
+ * release without queues, the methods fail with {@link UnavailableException}. The same applies to deduplication keys,
+ * size limits and the operations that take an ID, while some nodes run a release without those features.
  *
  * @param <T> the type of the messages
  * @see Transaction#enqueue(DistributedQueue, Object)
@@ -58,6 +59,15 @@ public interface DistributedQueue<T> {
             return ready + delayed + inFlight;
         }
     }
+
+    /**
+     * The result of an enqueue with {@link EnqueueOptions}.
+     *
+     * @param id the {@linkplain QueueMessage#id ID} of the new message or, for a duplicate, of the message that holds
+     *     the deduplication key
+     * @param duplicate true if nothing was added, because another message holds the deduplication key
+     */
+    record Enqueued(long id, boolean duplicate) {}
 
     /** A running consumer, as returned by {@link #listen}. */
     interface Listener extends AutoCloseable {
@@ -122,6 +132,20 @@ public interface DistributedQueue<T> {
     }
 
     /**
+     * Returns a view of this queue that refuses to enqueue with {@link OverloadedException} while the queue holds the
+     * given number of messages. Delayed messages, messages in flight and dead letters all count. The limit is exact if
+     * all producers use the same limit. By default, a queue has no limit.
+     *
+     * @param messages the maximum number of messages
+     * @return the view
+     * @throws InvalidRequestException if the number is not positive
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default DistributedQueue<T> withMaxSize(long messages) {
+        throw new UnsupportedOperationException("withMaxSize");
+    }
+
+    /**
      * Adds a message to the end of this queue.
      *
      * @param message the message
@@ -143,6 +167,19 @@ public interface DistributedQueue<T> {
     long enqueue(T message, Duration delay);
 
     /**
+     * Adds a message, unless another message holds the deduplication key that the options name.
+     *
+     * @param message the message
+     * @param options the delay and the deduplication key
+     * @return the message's ID, and whether the message was a duplicate
+     * @throws InvalidRequestException if the encoded message is larger than {@link #MAX_MESSAGE_BYTES}
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default Enqueued enqueue(T message, EnqueueOptions options) {
+        throw new UnsupportedOperationException("enqueue");
+    }
+
+    /**
      * Adds a message to the end of this queue without blocking. The messages of one thread keep their order, even if
      * the thread does not wait for the futures.
      *
@@ -161,6 +198,41 @@ public interface DistributedQueue<T> {
      * @return a future that completes with the message's ID
      */
     CompletableFuture<Long> enqueueAsync(T message, Duration delay);
+
+    /**
+     * Adds a message with options without blocking.
+     *
+     * @param message the message
+     * @param options the delay and the deduplication key
+     * @return a future that completes with the result of {@link #enqueue(Object, EnqueueOptions)}
+     */
+    default CompletableFuture<Enqueued> enqueueAsync(T message, EnqueueOptions options) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException("enqueueAsync"));
+    }
+
+    /**
+     * Deletes a message, whether the message is ready, delayed, in flight or a dead letter. A consumer that has already
+     * received the message is not interrupted, but its delivery becomes {@linkplain QueueMessage stale}. Of all
+     * cancellations and acknowledgements of one message, at most one returns true.
+     *
+     * @param id the message's {@linkplain QueueMessage#id ID}
+     * @return true if this call deleted the message, or false if the queue has no such message
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     * @see Transaction#cancel
+     */
+    default boolean cancel(long id) {
+        throw new UnsupportedOperationException("cancel");
+    }
+
+    /**
+     * Deletes a message without blocking.
+     *
+     * @param id the message's {@linkplain QueueMessage#id ID}
+     * @return a future that completes with the result of {@link #cancel}
+     */
+    default CompletableFuture<Boolean> cancelAsync(long id) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException("cancelAsync"));
+    }
 
     /**
      * Receives a message, and waits if none is available. The waiting consumers of one node are served in the order of
@@ -247,6 +319,18 @@ public interface DistributedQueue<T> {
      * @return the number of messages that were moved
      */
     long requeueDeadLetters();
+
+    /**
+     * Makes one dead letter available to consumers again, and resets its delivery count. The message keeps its ID and
+     * its enqueue time.
+     *
+     * @param id the message's {@linkplain QueueMessage#id ID}
+     * @return true if this call requeued the message, or false if the queue has no such dead letter
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default boolean requeueDeadLetter(long id) {
+        throw new UnsupportedOperationException("requeueDeadLetter");
+    }
 
     /**
      * Deletes the current dead letters. The messages are deleted in several steps, so some messages may have been

@@ -1,6 +1,8 @@
 package io.elastickv.api;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -17,7 +19,7 @@ public interface QueueMessage<T> {
     /**
      * Returns the ID of the message, which is the same in all deliveries of the message.
      *
-     * @return the ID, which is unique within the queue
+     * @return the ID, which the queue never gives to another message
      */
     long id();
 
@@ -42,6 +44,27 @@ public interface QueueMessage<T> {
      * @return the number of deliveries, which is 1 for the first delivery
      */
     int deliveries();
+
+    /**
+     * Returns the time at which the message was enqueued, according to the clock of the shard's leader.
+     *
+     * @return the time, or an empty optional if the message was enqueued before the cluster had cluster version 4
+     */
+    default Optional<Instant> enqueuedAt() {
+        return Optional.empty();
+    }
+
+    /**
+     * Returns why the last delivery of a {@linkplain DistributedQueue#deadLetters listed dead letter} has failed. The
+     * text is the reason that the consumer has passed to {@link #reject(Duration, String)}, or the exception of a
+     * listener's handler or of the codec. Otherwise, the text says whether the delivery was rejected or timed out.
+     *
+     * @return the reason, or an empty optional if this message is not a listed dead letter or its last delivery
+     *     preceded cluster version 4
+     */
+    default Optional<String> deadLetterReason() {
+        return Optional.empty();
+    }
 
     /**
      * Deletes the message from the queue. To acknowledge the message atomically with other writes, use
@@ -71,9 +94,32 @@ public interface QueueMessage<T> {
      * Returns the message to the queue without blocking.
      *
      * @param delay the time after which the message can be received again
-     * @return a future that completes with the result of {@link #reject}
+     * @return a future that completes with the result of {@link #reject(Duration)}
      */
     CompletableFuture<Boolean> rejectAsync(Duration delay);
+
+    /**
+     * Returns the message to the queue like {@link #reject(Duration)}. If the message becomes a dead letter, the queue
+     * keeps the first 500 characters of the reason as the {@link #deadLetterReason}.
+     *
+     * @param delay the time after which the message can be received again; zero or a negative value means no delay
+     * @param reason why the message could not be processed
+     * @return true if this call rejected the message, or false if this delivery is stale
+     */
+    default boolean reject(Duration delay, String reason) {
+        return reject(delay);
+    }
+
+    /**
+     * Returns the message to the queue with a reason, without blocking.
+     *
+     * @param delay the time after which the message can be received again
+     * @param reason why the message could not be processed
+     * @return a future that completes with the result of {@link #reject(Duration, String)}
+     */
+    default CompletableFuture<Boolean> rejectAsync(Duration delay, String reason) {
+        return rejectAsync(delay);
+    }
 
     /**
      * Restarts the visibility timeout, so that the consumer has more time for the message.

@@ -260,6 +260,35 @@ public interface Transaction {
     }
 
     /**
+     * Adds a message to a queue when this transaction commits, unless another message holds the deduplication key that
+     * the options name.
+     *
+     * @param <T> the type of the queue's messages
+     * @param queue a queue obtained from {@link ElastickvNode#queue}
+     * @param message the message
+     * @param options the delay and the deduplication key
+     * @return the message's ID and whether the message is a duplicate, if this attempt of the transaction commits
+     * @throws IllegalArgumentException if the queue was not obtained from a node
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default <T> DistributedQueue.Enqueued enqueue(DistributedQueue<T> queue, T message, EnqueueOptions options) {
+        throw new UnsupportedOperationException("enqueue");
+    }
+
+    /**
+     * Deletes a message by its ID when this transaction commits, like {@link DistributedQueue#cancel}.
+     *
+     * @param queue a queue obtained from {@link ElastickvNode#queue}
+     * @param id the message's {@linkplain QueueMessage#id ID}
+     * @return true if the commit will delete the message, or false if the queue has no such message
+     * @throws IllegalArgumentException if the queue was not obtained from a node
+     * @throws UnsupportedOperationException if the implementation does not override this default method
+     */
+    default boolean cancel(DistributedQueue<?> queue, long id) {
+        throw new UnsupportedOperationException("cancel");
+    }
+
+    /**
      * Deletes a received message from its queue when this transaction commits. At most one acknowledgement of a message
      * succeeds. A transaction that writes only if this method returns true therefore processes the message exactly
      * once.

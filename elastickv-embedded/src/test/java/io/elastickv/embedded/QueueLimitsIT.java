@@ -7,6 +7,7 @@ import io.elastickv.api.Backups.Progress;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.EnqueueOptions;
 import io.elastickv.api.ImportMode;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.QueueMessage;
@@ -31,12 +32,23 @@ class QueueLimitsIT {
         try (LocalCluster cluster = Ballast.smallCluster(1)) {
             DistributedQueue<String> queue = cluster.node(0).queue("jobs", Codecs.utf8());
             List.of("a", "b", "c").forEach(queue::enqueue);
+            EnqueueOptions keyed = EnqueueOptions.defaults().deduplicate("key");
+            List<Long> unwanted = List.of(
+                    queue.enqueue("", keyed).id(), queue.enqueue(""), queue.enqueue(""), queue.enqueue("", PATIENCE));
             Ballast.fill(cluster);
             assertThatThrownBy(() -> queue.enqueue("d")).isInstanceOf(OverloadedException.class);
 
             cluster.node(0)
                     .topic("news", Codecs.utf8())
                     .publish("a topic stores nothing, so a full node accepts the message");
+            assertThat(queue.enqueue("d", keyed).duplicate()).isTrue();
+            assertThat(cluster.store(0).<Boolean>transact(tx -> tx.cancel(queue, unwanted.get(2))))
+                    .isTrue();
+            assertThat(unwanted).map(queue::cancel).containsExactly(true, true, false, true);
+            QueueMessage<String> dead =
+                    queue.withMaxDeliveries(1).receive(PATIENCE).orElseThrow();
+            assertThat(dead.reject(Duration.ZERO, "a reason")).isTrue();
+            assertThat(queue.requeueDeadLetter(dead.id())).isTrue();
             assertThat(queue.receive(PATIENCE).orElseThrow().reject(Duration.ZERO))
                     .isTrue();
             for (int i = 0; i < 3; i++) {
@@ -44,8 +56,8 @@ class QueueLimitsIT {
                 // The refused messages share calls with the operations of the consumer.
                 var refused = List.of(queue.enqueueAsync("e"), queue.enqueueAsync("f"));
                 assertThat(message.extend(PATIENCE)).isTrue();
-                assertThat(message.acknowledge()).isTrue();
                 refused.forEach(each -> assertThatThrownBy(each::join).hasCauseInstanceOf(OverloadedException.class));
+                assertThat(message.acknowledge()).isTrue();
             }
             assertThat(queue.counts().size()).isZero();
         }
@@ -71,6 +83,36 @@ class QueueLimitsIT {
             assertThat(queue.receive(10, PATIENCE))
                     .extracting(QueueMessage::value)
                     .containsExactly("ready");
+        }
+    }
+
+    @Test
+    void noImportMakesAQueueRepeatAnId(@TempDir Path directory) {
+        try (LocalCluster cluster =
+                LocalCluster.builder().nodes(1).requestTimeout(PATIENCE).startAndAwaitReady()) {
+            ElastickvNode node = cluster.node(0);
+            DistributedQueue<String> queue = node.queue("jobs", Codecs.utf8());
+            List<Long> ids = new ArrayList<>();
+            // Each backup is imported twice, and each later backup is taken of a restored queue.
+            for (int generation = 0; generation < 3; generation++) {
+                ids.add(queue.enqueue("kept " + generation));
+                Path file = directory.resolve("backup" + generation);
+                node.backups().exportTo(file, PATIENCE);
+                for (ImportMode mode : List.of(ImportMode.INTO_EMPTY, ImportMode.OVER_EXISTING)) {
+                    ids.addAll(List.of(queue.enqueue("lost"), queue.enqueue("lost", PATIENCE)));
+                    if (mode == ImportMode.INTO_EMPTY) {
+                        node.store().clear();
+                    }
+                    node.backups().importFrom(file, mode, PATIENCE);
+                }
+            }
+            ids.add(queue.enqueue("last"));
+            assertThat(queue.receive(10, PATIENCE))
+                    .extracting(QueueMessage::value)
+                    .containsExactly("kept 0", "kept 1", "kept 2", "last");
+            queue.clear();
+            ids.add(queue.enqueue("after clear"));
+            assertThat(ids).doesNotHaveDuplicates();
         }
     }
 

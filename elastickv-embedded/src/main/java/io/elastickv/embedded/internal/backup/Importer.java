@@ -17,10 +17,11 @@ import io.elastickv.api.ScanPage;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.WriteResult;
 import io.elastickv.api.internal.HiddenKeys;
+import io.elastickv.embedded.internal.client.RequiredVersion;
 import io.elastickv.embedded.internal.client.ScanCalls;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.ThirdVersion;
-import io.elastickv.embedded.internal.client.queue.NodeQueues;
+import io.elastickv.embedded.internal.client.queue.QueueBackups;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import java.nio.file.Path;
@@ -32,6 +33,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -99,6 +101,7 @@ final class Importer {
         BackupInfo info = contents.info();
         if (contents.hasHiddenEntries()) {
             store.await(false, ThirdVersion::await);
+            awaitVersionOfQueues(contents);
         }
         if (mode == ImportMode.INTO_EMPTY) {
             checkEmpty(deadlineNanos);
@@ -115,10 +118,10 @@ final class Importer {
                     return;
                 }
                 boolean ofQueue = HiddenKeys.spaceOf(key) == HiddenKeys.QUEUE;
-                if (ofQueue && queues.add(NodeQueues.nameOf(entry.key())) && mode == ImportMode.OVER_EXISTING) {
-                    emptyQueue(NodeQueues.nameOf(entry.key()), writes);
+                if (ofQueue && queues.add(QueueBackups.nameOf(entry.key())) && mode == ImportMode.OVER_EXISTING) {
+                    emptyQueue(QueueBackups.nameOf(entry.key()), writes);
                 }
-                if (!ofQueue || NodeQueues.isMessage(entry.key())) {
+                if (!ofQueue || !(QueueBackups.isTimer(entry.key()) || QueueBackups.isHead(entry.key()))) {
                     gathering.add(entry);
                 }
             });
@@ -140,41 +143,60 @@ final class Importer {
         return new ImportResult(info, writes.entriesDone() - writes.expired(), writes.expired());
     }
 
+    /** Waits for cluster version 4 if the backup has a queue that the nodes of an earlier release could not read. */
+    private void awaitVersionOfQueues(BackupContents contents) {
+        if (store.isActive(ClusterVersion.FOURTH)) {
+            return;
+        }
+        contents.forEach((key, value, expiresAtMillis) -> {
+            if (HiddenKeys.spaceOf(key) == HiddenKeys.QUEUE
+                    && QueueBackups.needsFourthVersion(UnsafeBytes.wrap(key), UnsafeBytes.wrap(value))) {
+                store.await(false, here -> RequiredVersion.await(here, ClusterVersion.FOURTH));
+            }
+        });
+    }
+
     /**
      * Deletes the existing queue with the given name, unless this import has already done so. The deletion must precede
      * the restoring of that queue's entries. Otherwise, the existing messages would remain beside the restored ones,
      * but the restored queue would have no record of them and could neither deliver nor delete them.
      */
     private void emptyQueue(String name, RepeatedWrites writes) {
-        writes.add(0, 0, target -> NodeQueues.deleteEntries(store, name).thenApply(deleted -> 0));
+        writes.add(0, 0, target -> QueueBackups.deleteEntries(store, name).thenApply(deleted -> 0));
         writes.awaitAll();
     }
 
     /**
-     * Restores the bookkeeping entries of the queues, after all messages have been restored. These entries tell
+     * Restores the timers and the heads of the queues, after their other entries have been restored. These entries tell
      * consumers which messages to receive, so restoring them earlier would make a running consumer skip the messages
      * that are still missing.
      *
      * <p>The timers, which say when a delayed or received message is due, are restored first. Each queue's head, the
      * entry with the queue's counters, is restored last, because writing the head wakes the waiting consumers.
      */
-    private static void finishQueues(BackupContents contents, Gathering gathering, RepeatedWrites writes) {
+    private void finishQueues(BackupContents contents, Gathering gathering, RepeatedWrites writes) {
         writes.awaitAll();
-        List<Entry> heads = new ArrayList<>();
+        Map<Bytes, Bytes> heads = new LinkedHashMap<>();
         contents.forEach((key, value, expiresAtMillis) -> {
-            Entry entry = new Entry(UnsafeBytes.wrap(key), UnsafeBytes.wrap(value), expiresAtMillis);
-            if (HiddenKeys.spaceOf(key) != HiddenKeys.QUEUE || NodeQueues.isMessage(entry.key())) {
+            if (HiddenKeys.spaceOf(key) != HiddenKeys.QUEUE) {
                 return;
             }
-            if (NodeQueues.isHead(entry.key())) {
-                heads.add(entry);
-            } else {
+            Entry entry = new Entry(UnsafeBytes.wrap(key), UnsafeBytes.wrap(value), expiresAtMillis);
+            if (QueueBackups.isHead(entry.key())) {
+                heads.put(entry.key(), entry.value());
+            } else if (QueueBackups.isTimer(entry.key())) {
                 gathering.add(entry);
             }
         });
         gathering.flush();
+        // The additional entry is not in the backup, so the import does not count it.
+        BiConsumer<Bytes, Bytes> put = (key, value) -> writes.add(
+                0,
+                key.length() + value.length(),
+                target -> target.put(key, value).thenApply(result -> 0));
+        heads.replaceAll((key, head) -> QueueBackups.withNewIds(store, key, head, put));
         writes.awaitAll();
-        heads.forEach(gathering::add);
+        heads.forEach((key, head) -> gathering.add(new Entry(key, head, 0)));
         gathering.flush();
     }
 

@@ -1,14 +1,13 @@
 package io.elastickv.embedded.internal.client.queue;
 
-import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.embedded.internal.client.RequiredVersion;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.client.function.NodeFunctions;
 import io.elastickv.embedded.internal.client.hidden.StoreInternals;
@@ -62,6 +61,7 @@ public final class NodeQueues {
     final Executor decoding;
     final Executor handlers;
     final Settlements settlements;
+    final LegacyTimers legacyTimers;
 
     private final NodeFunctions functions;
     private final Map<String, QueueCalls> callsByName = new ConcurrentHashMap<>();
@@ -86,10 +86,13 @@ public final class NodeQueues {
         this.decoding = decoding;
         this.handlers = handlers;
         this.settlements = new Settlements(direct);
+        this.legacyTimers = new LegacyTimers(direct);
         functions.registerTransaction(FUNCTION, (transaction, keys, argument) -> {
             QueueRequest request =
                     ByteReader.decode("a queue request", UnsafeBytes.array(argument), QueueRequest::read);
-            QueueAnswer answer = new StoredQueue(store, transaction, QueueKeys.of(keys.get(0))).apply(request);
+            QueueAnswer answer = new StoredQueue(
+                            store, transaction, QueueKeys.of(keys.get(0)), request.clusterVersion())
+                    .apply(request);
             return UnsafeBytes.wrap(ByteWriter.encode(answer));
         });
     }
@@ -104,32 +107,12 @@ public final class NodeQueues {
         return QueueReads.count(store, new QueueKeys(name));
     }
 
-    /** Returns the name of the queue to which a key of the queues' hidden space belongs. */
-    public static String nameOf(Bytes key) {
-        return QueueKeys.of(key).name;
-    }
-
-    /** Returns whether a key of the queues' hidden space holds the content of a message. */
-    public static boolean isMessage(Bytes key) {
-        return QueueKeys.of(key).isMessage(key);
-    }
-
-    /** Returns whether a key of the queues' hidden space holds the counters of a queue. */
-    public static boolean isHead(Bytes key) {
-        return QueueKeys.of(key).head.equals(key);
-    }
-
-    /** Atomically deletes all entries of a queue except its directory entry, and returns their number. */
-    public static CompletableFuture<Long> deleteEntries(Store store, String name) {
-        return new QueueKeys(name).everything(store).async().delete();
-    }
-
     static UnavailableException closed() {
         return new UnavailableException("the node is closed or has stopped serving");
     }
 
     /** @param blocking whether a thread waits for the result, in which case a busy node does not refuse the message */
-    CompletableFuture<Long> enqueue(QueueKeys keys, Enqueue enqueue, boolean blocking) {
+    CompletableFuture<Long> enqueue(QueueKeys keys, Enqueue enqueue, long deadlineNanos, boolean blocking) {
         if (!blocking && pendingBytes.get() > MemoryLimits.HERE.pendingBytes()) {
             return CompletableFuture.failedFuture(new OverloadedException(
                     "too many messages are waiting to be enqueued on this node; wait for earlier futures, then retry",
@@ -137,7 +120,8 @@ public final class NodeQueues {
         }
         long bytes = (long) ENQUEUE_OVERHEAD_BYTES + enqueue.message().length();
         pendingBytes.addAndGet(bytes);
-        PendingOperation<Enqueue, Long> pending = pending(enqueue, blocking);
+        PendingOperation<Enqueue, Long> pending =
+                new PendingOperation<>(enqueue, deadlineNanos, blocking, new CompletableFuture<>());
         add(keys, calls -> calls.addEnqueue(pending)).advance();
         CompletableFuture<Long> released =
                 pending.result().whenComplete((id, failure) -> pendingBytes.addAndGet(-bytes));
@@ -147,7 +131,12 @@ public final class NodeQueues {
 
     /** @param blocking whether a thread waits for the result */
     CompletableFuture<Boolean> settle(QueueKeys keys, Action action, Receipt receipt, long millis, boolean blocking) {
-        PendingOperation<Settlement, Boolean> pending = pending(new Settlement(action, receipt, millis), blocking);
+        return settle(keys, new Settlement(action, receipt, millis), store.deadlineNanos(), blocking);
+    }
+
+    CompletableFuture<Boolean> settle(QueueKeys keys, Settlement settlement, long deadlineNanos, boolean blocking) {
+        PendingOperation<Settlement, Boolean> pending =
+                new PendingOperation<>(settlement, deadlineNanos, blocking, new CompletableFuture<>());
         add(keys, calls -> calls.addSettlement(pending)).advance();
         return pending.result();
     }
@@ -212,10 +201,6 @@ public final class NodeQueues {
         chosen.advance();
     }
 
-    private <O, R> PendingOperation<O, R> pending(O operation, boolean blocking) {
-        return new PendingOperation<>(operation, store.deadlineNanos(), blocking, new CompletableFuture<>());
-    }
-
     private QueueCalls add(QueueKeys keys, Predicate<QueueCalls> addition) {
         while (true) {
             QueueCalls calls = callsByName.computeIfAbsent(keys.name, name -> new QueueCalls(this, keys));
@@ -229,9 +214,9 @@ public final class NodeQueues {
         callsByName.remove(keys.name, retired);
     }
 
-    /** Calls the queue function as soon as cluster version 3 is active. The future completes on any thread. */
+    /** Calls the queue function once the cluster supports the request. The future completes on any thread. */
     CompletableFuture<QueueAnswer> call(QueueKeys keys, QueueRequest request, long deadlineNanos) {
-        return ThirdVersion.await(direct.until(deadlineNanos))
+        return RequiredVersion.await(direct.until(deadlineNanos), request.clusterVersion())
                 .thenCompose(active -> functions.callDirectly(
                         FUNCTION,
                         List.of(keys.head),

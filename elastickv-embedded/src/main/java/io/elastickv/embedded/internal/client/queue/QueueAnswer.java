@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * order to answer a retry of the call, and limits the size of stored results. This result always fits that limit,
  * because it identifies the delivered messages but does not include their contents.
  *
- * @param ids the ID of each enqueued message
- * @param settled for each settlement, whether its receipt was still valid
+ * @param ids for each enqueue, the ID of the new message, {@link #QUEUE_FULL} or the result of {@link #duplicateOf}
+ * @param settled for each settlement, whether it has changed the message
  * @param deliveries the receipts for the first demands. The remaining demands got no message.
  * @param empty says when to try again if a demand got nothing because no message was available, and is null otherwise
  */
@@ -21,6 +21,9 @@ record QueueAnswer(
         List<Boolean> settled,
         List<List<Receipt>> deliveries,
         @Nullable Empty empty) implements Writable {
+
+    /** Takes the place of an ID if the queue has reached the size limit. IDs are never negative. */
+    static final long QUEUE_FULL = -1;
 
     private static final int FORMAT = 1;
 
@@ -31,6 +34,14 @@ record QueueAnswer(
      * @param dueInMillis the time until the next timer is due, or 0 if there is no timer
      */
     record Empty(long headVersion, long dueInMillis) {}
+
+    /**
+     * Returns the negative number that reports a duplicate of the message with the given ID. Applying this method to
+     * that number returns the ID.
+     */
+    static long duplicateOf(long id) {
+        return ~id;
+    }
 
     static QueueAnswer read(ByteReader in) {
         in.expectVersion(FORMAT);

@@ -21,6 +21,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /**
  * Builds the hidden keys of one queue. All keys are in the slot of the queue's name and have a common prefix, so one
@@ -51,9 +52,16 @@ final class QueueKeys {
     private static final int MAX_NAME_LENGTH = 256;
     private static final byte HEAD = 'h';
     private static final byte MESSAGE = 'm';
-    private static final byte EXTENSION = 'e';
+    private static final byte LOCATOR = 'e';
+    private static final byte GAP = 'g';
+    private static final byte DEDUPLICATION = 'd';
     private static final int TIMER_SUFFIX_BYTES = 2 * Long.BYTES + Integer.BYTES;
     private static final Codec<Bytes> BOUNDS = Codecs.of("Bytes", bound -> bound, bound -> bound);
+
+    private static final Codec<Long> ID_BOUNDS = Codecs.of(
+            "Long",
+            id -> UnsafeBytes.wrap(ByteBuffer.allocate(Long.BYTES).putLong(id).array()),
+            bound -> ByteBuffer.wrap(UnsafeBytes.array(bound)).getLong());
 
     final String name;
     final int slot;
@@ -97,14 +105,28 @@ final class QueueKeys {
         return key(start(MESSAGE, Long.BYTES).putLong(id));
     }
 
-    /** Returns whether a key of this queue is the key of a message. */
-    boolean isMessage(Bytes key) {
-        return HiddenKeys.nameOf(key)[prefix.length] == MESSAGE;
+    /** Returns whether a key of this queue is the key of a timer. */
+    boolean isTimer(Bytes key) {
+        byte kind = HiddenKeys.nameOf(key)[prefix.length];
+        return Stream.of(Index.values()).anyMatch(index -> index.kind == kind);
     }
 
-    /** Returns the key of the entry that holds the current time of a timer that a consumer has extended. */
-    Bytes extension(long id) {
-        return key(start(EXTENSION, Long.BYTES).putLong(id));
+    /** Returns the key of the entry that holds the time of a message's timer. */
+    Bytes locator(long id) {
+        return key(start(LOCATOR, Long.BYTES).putLong(id));
+    }
+
+    Bytes gap(long firstId) {
+        return key(start(GAP, Long.BYTES).putLong(firstId));
+    }
+
+    Bytes deduplication(String deduplicationKey) {
+        byte[] text = ByteWriter.encode(out -> out.putText(deduplicationKey));
+        return key(start(DEDUPLICATION, text.length).put(text));
+    }
+
+    Bytes timer(MessageTimer timer) {
+        return timer(timer.index(), timer.dueMillis(), timer.id());
     }
 
     Bytes timer(Index index, long dueMillis, long id) {
@@ -113,7 +135,7 @@ final class QueueKeys {
 
     /** Returns the timers of an index. The bounds of the range come from {@link #position} or {@link #endOfDue}. */
     KeyRange<Bytes, MessageTimer> timers(Store store, Index index) {
-        return range(store, start(index.kind, 0).array(), (key, stored) -> {
+        return range(store, start(index.kind, 0).array(), BOUNDS, (key, stored) -> {
             ByteBuffer fields = ByteBuffer.wrap(UnsafeBytes.array(key)).position(key.length() - TIMER_SUFFIX_BYTES);
             return Map.entry(key, MessageTimer.decode(index, fields.getLong(), fields.getLong(), stored.value()));
         });
@@ -133,16 +155,28 @@ final class QueueKeys {
     }
 
     KeyRange<Bytes, VersionedValue> messages(Store store) {
-        return range(store, start(MESSAGE, 0).array(), Map::entry);
+        return range(store, start(MESSAGE, 0).array(), BOUNDS, Map::entry);
+    }
+
+    /** Returns the values of the gaps by the first ID of each gap. */
+    KeyRange<Long, Bytes> gaps(Store store) {
+        return range(store, start(GAP, 0).array(), ID_BOUNDS, (key, stored) -> Map.entry(idOf(key), stored.value()));
+    }
+
+    private long idOf(Bytes key) {
+        return ByteBuffer.wrap(HiddenKeys.nameOf(key)).getLong(prefix.length + 1);
     }
 
     KeyRange<Bytes, VersionedValue> everything(Store store) {
-        return range(store, prefix, Map::entry);
+        return range(store, prefix, BOUNDS, Map::entry);
     }
 
-    private <V> KeyRange<Bytes, V> range(
-            Store store, byte[] namePrefix, BiFunction<Bytes, VersionedValue, Map.Entry<Bytes, V>> decoder) {
+    private <K, V> KeyRange<K, V> range(
+            Store store,
+            byte[] namePrefix,
+            Codec<K> bounds,
+            BiFunction<Bytes, VersionedValue, Map.Entry<K, V>> decoder) {
         byte[] keyPrefix = UnsafeBytes.array(HiddenKeys.prefix(HiddenKeys.QUEUE, slot, namePrefix));
-        return new StoreRange<>(store, new PartitionSource(slot), new RangeFormat<>(keyPrefix, BOUNDS, decoder));
+        return new StoreRange<>(store, new PartitionSource(slot), new RangeFormat<>(keyPrefix, bounds, decoder));
     }
 }

@@ -9,6 +9,8 @@ import io.elastickv.embedded.internal.client.queue.QueueRequest.Settlement;
 import io.elastickv.embedded.internal.client.txn.TransactionalQueue;
 import io.elastickv.embedded.internal.common.Futures;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +44,8 @@ final class StoreMessage<T> implements TransactionalQueue.Message<T> {
     private final StoreQueue<T> queue;
     private final Holder holder;
     private final Receipt receipt;
-    private final Bytes bytes;
+    private final StoredMessage stored;
+    private final @Nullable String deadLetterReason;
     private volatile @Nullable T value;
 
     StoreMessage(StoreQueue<T> queue, Delivery delivery) {
@@ -50,10 +53,15 @@ final class StoreMessage<T> implements TransactionalQueue.Message<T> {
     }
 
     StoreMessage(StoreQueue<T> queue, Delivery delivery, Holder holder) {
+        this(queue, delivery, holder, null);
+    }
+
+    StoreMessage(StoreQueue<T> queue, Delivery delivery, Holder holder, @Nullable String deadLetterReason) {
         this.queue = queue;
         this.holder = holder;
         this.receipt = delivery.receipt();
-        this.bytes = delivery.message();
+        this.stored = StoredMessage.decode(receipt.id(), delivery.message());
+        this.deadLetterReason = deadLetterReason;
     }
 
     @Override
@@ -65,7 +73,7 @@ final class StoreMessage<T> implements TransactionalQueue.Message<T> {
     public T value() {
         T decoded = value;
         if (decoded == null) {
-            decoded = Decoding.decode(queue.codec, bytes, this::toString);
+            decoded = Decoding.decode(queue.codec, bytes(), this::toString);
             value = decoded;
         }
         return decoded;
@@ -73,7 +81,17 @@ final class StoreMessage<T> implements TransactionalQueue.Message<T> {
 
     @Override
     public Bytes bytes() {
-        return bytes;
+        return stored.contents();
+    }
+
+    @Override
+    public Optional<Instant> enqueuedAt() {
+        return stored.enqueuedAt();
+    }
+
+    @Override
+    public Optional<String> deadLetterReason() {
+        return Optional.ofNullable(deadLetterReason);
     }
 
     @Override
@@ -83,16 +101,19 @@ final class StoreMessage<T> implements TransactionalQueue.Message<T> {
 
     /** Returns a future that completes on any thread. */
     CompletableFuture<Boolean> settle(Action action, long millis) {
-        return send(action, millis, false);
+        return send(new Settlement(action, receipt, millis), false);
     }
 
-    private CompletableFuture<Boolean> send(Action action, long millis, boolean blocking) {
-        return holder.send(action, millis, () -> queue.node.settle(queue.keys, action, receipt, millis, blocking));
+    private CompletableFuture<Boolean> send(Settlement settlement, boolean blocking) {
+        return holder.send(
+                settlement.action(),
+                settlement.millis(),
+                () -> queue.node.settle(queue.keys, settlement, queue.node.store.deadlineNanos(), blocking));
     }
 
     /** Rejects the message with the queue's retry delay. The future completes on any thread. */
     CompletableFuture<Boolean> retryLater(String reason) {
-        return settle(Action.REJECT, queue.retryMillis(receipt));
+        return send(queue.rejection(receipt, queue.retryMillis(receipt), reason), false);
     }
 
     /** Rejects a message that cannot be decoded, and repeats the request until the queue answers. */
@@ -113,16 +134,20 @@ final class StoreMessage<T> implements TransactionalQueue.Message<T> {
     }
 
     private boolean await(Action action, long millis) {
-        return queue.node.store.await(true, here -> send(action, millis, true));
+        return await(new Settlement(action, receipt, millis));
     }
 
-    /** Tells the holder that the application wants a rejection, and returns the delay in milliseconds. */
-    private long askForRejection(Duration delay) {
+    private boolean await(Settlement settlement) {
+        return queue.node.store.await(true, here -> send(settlement, true));
+    }
+
+    /** Tells the holder that the application wants a rejection, and returns that rejection. */
+    private Settlement askForRejection(Duration delay, @Nullable String reason) {
         // The wish counts even if the delay turns out to be invalid.
         holder.rejectionAsked(() -> retryLater("the handler called reject with an invalid argument"));
-        long millis = StoreQueue.delayMillis(delay);
-        holder.rejectionAsked(() -> settle(Action.REJECT, millis));
-        return millis;
+        Settlement rejection = queue.rejection(receipt, StoreQueue.delayMillis(delay), reason);
+        holder.rejectionAsked(() -> send(rejection, false));
+        return rejection;
     }
 
     @Override
@@ -144,12 +169,22 @@ final class StoreMessage<T> implements TransactionalQueue.Message<T> {
 
     @Override
     public boolean reject(Duration delay) {
-        return await(Action.REJECT, askForRejection(delay));
+        return await(askForRejection(delay, null));
+    }
+
+    @Override
+    public boolean reject(Duration delay, String reason) {
+        return await(askForRejection(delay, reason));
     }
 
     @Override
     public CompletableFuture<Boolean> rejectAsync(Duration delay) {
-        return queue.node.async(() -> settle(Action.REJECT, askForRejection(delay)));
+        return queue.node.async(() -> send(askForRejection(delay, null), false));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> rejectAsync(Duration delay, String reason) {
+        return queue.node.async(() -> send(askForRejection(delay, reason), false));
     }
 
     @Override

@@ -4,30 +4,31 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.ElastickvException;
+import io.elastickv.api.EnqueueOptions;
+import io.elastickv.api.OverloadedException;
 import io.elastickv.api.QueueMessage;
-import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.ApiMapping;
+import io.elastickv.embedded.internal.client.RequiredVersion;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.client.queue.QueueRequest.Action;
 import io.elastickv.embedded.internal.client.queue.QueueRequest.Demand;
 import io.elastickv.embedded.internal.client.queue.QueueRequest.Enqueue;
+import io.elastickv.embedded.internal.client.queue.QueueRequest.Settlement;
+import io.elastickv.embedded.internal.client.txn.Bookkeeping;
 import io.elastickv.embedded.internal.client.txn.TransactionalQueue;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,6 +40,8 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
     private static final Logger LOG = LoggerFactory.getLogger(StoreQueue.class);
     private static final int MAX_CONCURRENCY = 10_000;
     private static final int MAX_RETRY_DOUBLINGS = 6;
+    private static final int MAX_REASON_LENGTH = 500;
+    private static final Duration PAUSE_WHEN_FULL = Duration.ofMillis(100);
 
     final NodeQueues node;
     final QueueKeys keys;
@@ -47,10 +50,11 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
     private final Settings settings;
 
     /** The settings of one view of a queue. They are not stored in the cluster. */
-    private record Settings(long visibilityMillis, int maxDeliveries, long retryMillis, long maxHandlingMillis) {}
+    private record Settings(
+            long visibilityMillis, int maxDeliveries, long retryMillis, long maxHandlingMillis, long maxSize) {}
 
     StoreQueue(NodeQueues node, QueueKeys keys, Codec<T> codec) {
-        this(node, keys, codec, new Settings(30_000, 10, 1_000, 3_600_000));
+        this(node, keys, codec, new Settings(30_000, 10, 1_000, 3_600_000, 0));
     }
 
     private StoreQueue(NodeQueues node, QueueKeys keys, Codec<T> codec, Settings settings) {
@@ -97,6 +101,20 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
         return settings.retryMillis << Math.min(failed.deliveries() - 1, MAX_RETRY_DOUBLINGS);
     }
 
+    /** Returns a rejection, which includes the reason only if the queue will store the reason. */
+    Settlement rejection(Receipt receipt, long delayMillis, @Nullable String reason) {
+        boolean stored = receipt.last() && store.isActive(ClusterVersion.FOURTH);
+        return new Settlement(Action.REJECT, receipt, delayMillis, stored && reason != null ? shorten(reason) : null);
+    }
+
+    private static String shorten(String reason) {
+        if (reason.length() <= MAX_REASON_LENGTH) {
+            return reason;
+        }
+        return reason.substring(
+                0, MAX_REASON_LENGTH - (Character.isLowSurrogate(reason.charAt(MAX_REASON_LENGTH)) ? 1 : 0));
+    }
+
     @Override
     public String name() {
         return keys.name;
@@ -110,7 +128,11 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
     @Override
     public DistributedQueue<T> withVisibilityTimeout(Duration timeout) {
         return with(new Settings(
-                visibilityMillis(timeout), settings.maxDeliveries, settings.retryMillis, settings.maxHandlingMillis));
+                visibilityMillis(timeout),
+                settings.maxDeliveries,
+                settings.retryMillis,
+                settings.maxHandlingMillis,
+                settings.maxSize));
     }
 
     @Override
@@ -118,8 +140,12 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
         if (deliveries < 1) {
             throw ApiMapping.invalid("maxDeliveries = " + deliveries + ": must be positive");
         }
-        return with(
-                new Settings(settings.visibilityMillis, deliveries, settings.retryMillis, settings.maxHandlingMillis));
+        return with(new Settings(
+                settings.visibilityMillis,
+                deliveries,
+                settings.retryMillis,
+                settings.maxHandlingMillis,
+                settings.maxSize));
     }
 
     @Override
@@ -128,7 +154,11 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
             throw ApiMapping.invalid("retry delay = " + delay + ": must not be negative");
         }
         return with(new Settings(
-                settings.visibilityMillis, settings.maxDeliveries, delayMillis(delay), settings.maxHandlingMillis));
+                settings.visibilityMillis,
+                settings.maxDeliveries,
+                delayMillis(delay),
+                settings.maxHandlingMillis,
+                settings.maxSize));
     }
 
     @Override
@@ -137,38 +167,135 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
             throw ApiMapping.invalid("maximum handling time = " + time + ": must not be negative");
         }
         return with(new Settings(
-                settings.visibilityMillis, settings.maxDeliveries, settings.retryMillis, delayMillis(time)));
+                settings.visibilityMillis,
+                settings.maxDeliveries,
+                settings.retryMillis,
+                delayMillis(time),
+                settings.maxSize));
     }
 
-    private Enqueue encode(T message, Duration delay) {
+    @Override
+    public DistributedQueue<T> withMaxSize(long messages) {
+        if (messages < 1) {
+            throw ApiMapping.invalid("maxSize = " + messages + ": must be positive");
+        }
+        return with(new Settings(
+                settings.visibilityMillis,
+                settings.maxDeliveries,
+                settings.retryMillis,
+                settings.maxHandlingMillis,
+                messages));
+    }
+
+    private Enqueue encode(T message, EnqueueOptions options) {
         Bytes bytes = codec.encode(Objects.requireNonNull(message, "message"));
         if (bytes.length() > MAX_MESSAGE_BYTES) {
             throw ApiMapping.invalid("queue " + name() + ": The message has " + bytes.length()
                     + " bytes, but the limit is " + MAX_MESSAGE_BYTES
                     + " bytes. Store the data elsewhere, and enqueue a reference to the data.");
         }
-        return new Enqueue(bytes, delayMillis(delay));
+        return new Enqueue(
+                bytes,
+                delayMillis(options.delay()),
+                options.deduplicationKey().orElse(null),
+                delayMillis(options.deduplicationWindow().orElse(Duration.ZERO)),
+                settings.maxSize);
+    }
+
+    /** Converts an element of {@link QueueAnswer#ids}. */
+    private Enqueued toEnqueued(long answer) {
+        if (answer == QueueAnswer.QUEUE_FULL) {
+            throw new OverloadedException(
+                    this + " has reached its size limit of " + settings.maxSize + " messages, which includes the dead"
+                            + " letters. Retry when the consumers have caught up, or raise the limit.",
+                    PAUSE_WHEN_FULL);
+        }
+        return answer < 0 ? new Enqueued(QueueAnswer.duplicateOf(answer), true) : new Enqueued(answer, false);
+    }
+
+    /** Returns a future that completes on any thread. */
+    private CompletableFuture<Enqueued> send(Enqueue enqueue, boolean blocking) {
+        long deadlineNanos = store.deadlineNanos();
+        // During an upgrade, an enqueue that needs the next cluster version must not hold up the other operations. On a
+        // node that has only just started, all operations wait together, which keeps their order.
+        int version = enqueue.clusterVersion();
+        CompletableFuture<Long> answer = store.isActive(version) || !store.isActive(ClusterVersion.THIRD)
+                ? node.enqueue(keys, enqueue, deadlineNanos, blocking)
+                : RequiredVersion.await(node.direct, version)
+                        .thenCompose(active -> node.enqueue(keys, enqueue, deadlineNanos, blocking));
+        return answer.thenApply(this::toEnqueued);
     }
 
     @Override
     public long enqueue(T message, Duration delay) {
-        return store.await(true, here -> node.enqueue(keys, encode(message, delay), true));
+        return enqueue(message, EnqueueOptions.defaults().delay(delay)).id();
+    }
+
+    @Override
+    public Enqueued enqueue(T message, EnqueueOptions options) {
+        return store.await(true, here -> send(encode(message, options), true));
     }
 
     @Override
     public CompletableFuture<Long> enqueueAsync(T message, Duration delay) {
-        return node.async(() -> node.enqueue(keys, encode(message, delay), false));
+        return node.async(() -> send(encode(message, EnqueueOptions.defaults().delay(delay)), false)
+                .thenApply(Enqueued::id));
     }
 
     @Override
-    public long enqueueIn(Transaction transaction, T message, Duration delay) {
-        if (!store.isActive(ClusterVersion.THIRD)) {
-            store.await(false, ThirdVersion::await);
+    public CompletableFuture<Enqueued> enqueueAsync(T message, EnqueueOptions options) {
+        return node.async(() -> send(encode(message, options), false));
+    }
+
+    @Override
+    public Enqueued enqueueIn(Transaction transaction, T message, EnqueueOptions options) {
+        Enqueue enqueue = encode(message, options);
+        if (!store.isActive(enqueue.clusterVersion())) {
+            store.await(false, here -> RequiredVersion.await(here, enqueue.clusterVersion()));
         }
         StoredQueue stored = new StoredQueue(store, transaction, keys);
-        long id = stored.enqueue(encode(message, delay));
+        long answer = stored.enqueue(enqueue);
         stored.flush();
-        return id;
+        return toEnqueued(answer);
+    }
+
+    /** Returns a future that completes, on any thread, when the queue can find a message by its ID. */
+    private CompletableFuture<Boolean> prepareLookup(long id, long deadlineNanos) {
+        return RequiredVersion.await(node.direct.until(deadlineNanos), ClusterVersion.FOURTH)
+                .thenCompose(active -> node.legacyTimers.locate(keys, id, deadlineNanos));
+    }
+
+    /** Returns a future that completes on any thread. */
+    private CompletableFuture<Boolean> settleById(Action action, long id, boolean blocking) {
+        long deadlineNanos = store.deadlineNanos();
+        return prepareLookup(id, deadlineNanos)
+                .thenCompose(prepared -> node.settle(keys, Settlement.byId(action, id), deadlineNanos, blocking));
+    }
+
+    @Override
+    public boolean cancel(long id) {
+        return store.await(true, here -> settleById(Action.CANCEL_BY_ID, id, true));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> cancelAsync(long id) {
+        return node.async(() -> settleById(Action.CANCEL_BY_ID, id, false));
+    }
+
+    @Override
+    public boolean cancelIn(Transaction transaction, long id) {
+        if (QueueHead.isLegacy(id) || !store.isActive(ClusterVersion.FOURTH)) {
+            store.await(false, here -> prepareLookup(id, Bookkeeping.deadlineNanos(transaction)));
+        }
+        StoredQueue stored = new StoredQueue(store, transaction, keys);
+        boolean cancelled = stored.settle(Settlement.byId(Action.CANCEL_BY_ID, id));
+        stored.flush();
+        return cancelled;
+    }
+
+    @Override
+    public boolean requeueDeadLetter(long id) {
+        return store.await(true, here -> settleById(Action.REQUEUE_BY_ID, id, true));
     }
 
     /** Prepares a receive, which the caller must start. */
@@ -220,63 +347,22 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
         return store.await(false, here -> QueueReads.count(here, keys));
     }
 
-    private Iterator<Map.Entry<Bytes, MessageTimer>> currentDeadLetters() {
-        long nowMillis = store.await(false, here -> QueueReads.leaderMillis(here, keys));
-        return QueueReads.deadLetters(store, keys, nowMillis).iterator();
-    }
-
     @Override
     public List<QueueMessage<T>> deadLetters(int limit) {
         if (limit < 0) {
             throw ApiMapping.invalid("limit = " + limit + ": must not be negative");
         }
-        List<QueueMessage<T>> found = new ArrayList<>();
-        Iterator<Map.Entry<Bytes, MessageTimer>> timers = currentDeadLetters();
-        while (found.size() < limit && timers.hasNext()) {
-            List<Receipt> page = new ArrayList<>();
-            long bytes = 0;
-            while (bytes < StoredQueue.MAX_BYTES_PER_CALL && found.size() + page.size() < limit && timers.hasNext()) {
-                MessageTimer timer = timers.next().getValue();
-                bytes += timer.sizeBound();
-                page.add(timer.receipt());
-            }
-            List<Long> ids = page.stream().map(Receipt::id).toList();
-            Map<Long, Bytes> messages =
-                    store.await(false, here -> MessageReader.read(here, keys, ids, ReadConsistency.linearizable()));
-            for (Receipt receipt : page) {
-                Bytes message = messages.get(receipt.id());
-                if (message != null) {
-                    found.add(new StoreMessage<>(this, new Delivery(receipt, message)));
-                }
-            }
-        }
-        return List.copyOf(found);
+        return DeadLetters.list(this, limit);
     }
 
     @Override
     public long requeueDeadLetters() {
-        return settleDeadLetters(Action.REQUEUE);
+        return DeadLetters.settleAll(this, Action.REQUEUE);
     }
 
     @Override
     public long purgeDeadLetters() {
-        return settleDeadLetters(Action.ACKNOWLEDGE);
-    }
-
-    private long settleDeadLetters(Action action) {
-        long settled = 0;
-        Iterator<Map.Entry<Bytes, MessageTimer>> timers = currentDeadLetters();
-        while (timers.hasNext()) {
-            List<Receipt> page = new ArrayList<>();
-            while (page.size() < QueueCalls.MAX_OPERATIONS && timers.hasNext()) {
-                page.add(timers.next().getValue().receipt());
-            }
-            List<Boolean> results = store.await(
-                    true,
-                    here -> Futures.all(page.stream().map(receipt -> node.settle(keys, action, receipt, 0, true))));
-            settled += results.stream().filter(result -> result).count();
-        }
-        return settled;
+        return DeadLetters.settleAll(this, Action.ACKNOWLEDGE);
     }
 
     @Override

@@ -3,15 +3,16 @@ package io.elastickv.embedded.internal.client.queue;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeyInfo;
 import io.elastickv.api.Transaction;
-import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.queue.QueueKeys.Index;
+import io.elastickv.embedded.internal.client.queue.QueueRequest.Action;
 import io.elastickv.embedded.internal.client.queue.QueueRequest.Demand;
 import io.elastickv.embedded.internal.client.queue.QueueRequest.Enqueue;
 import io.elastickv.embedded.internal.client.queue.QueueRequest.Settlement;
+import io.elastickv.embedded.internal.client.txn.Bookkeeping;
 import io.elastickv.embedded.internal.client.txn.LeaderTime;
-import java.nio.ByteBuffer;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -56,20 +57,39 @@ final class StoredQueue {
      */
     private static final long MAX_MILLIS_WITHOUT_TIMER_READS = 1_000;
 
+    private static final String TIMED_OUT = "The visibility timeout of the last delivery passed.";
+    private static final String REJECTED = "The consumer rejected the last delivery.";
+
     private final Store store;
     private final Transaction transaction;
     private final QueueKeys keys;
+    private final TimerEntries timers;
+    private final IdGaps gaps;
+    private final Deduplication deduplication;
+
+    /** Whether nodes of cluster version 3 may have to read the entries. */
+    private final boolean legacy;
 
     private @Nullable QueueHead head;
     private boolean headChanged;
+    private boolean counted;
     private long nowMillis;
     private long token;
     private long deliveredBytes;
 
     StoredQueue(Store store, Transaction transaction, QueueKeys keys) {
+        this(store, transaction, keys, ClusterVersion.THIRD);
+    }
+
+    /** @param activeVersion a cluster version that is active, although this node may not know that yet */
+    StoredQueue(Store store, Transaction transaction, QueueKeys keys, int activeVersion) {
         this.store = store;
         this.transaction = transaction;
         this.keys = keys;
+        this.timers = new TimerEntries(transaction, keys);
+        this.gaps = new IdGaps(store, transaction, keys);
+        this.deduplication = new Deduplication(transaction, keys);
+        this.legacy = activeVersion < ClusterVersion.FOURTH && !store.isActive(ClusterVersion.FOURTH);
     }
 
     /** Applies all operations of a request, including the final {@link #flush}. */
@@ -80,11 +100,9 @@ final class StoredQueue {
         }
         List<Long> ids = new ArrayList<>();
         request.enqueues().forEach(enqueue -> ids.add(enqueue(enqueue)));
-        // One read for all timers is cheaper than one read for each settlement.
-        transaction.getAll(request.settlements().stream()
-                .map(Settlement::receipt)
-                .map(receipt -> keys.timer(indexOf(receipt), receipt.dueMillis(), receipt.id()))
-                .toList());
+        timers.prefetch(request.settlements().stream()
+                .filter(settlement -> !settlement.action().isById())
+                .map(Settlement::receipt));
         List<Boolean> settled = new ArrayList<>();
         request.settlements().forEach(settlement -> settled.add(settle(settlement)));
         List<List<Receipt>> deliveries = request.demands().isEmpty() ? List.of() : deliver(request.demands());
@@ -93,49 +111,78 @@ final class StoredQueue {
         return new QueueAnswer(ids, settled, deliveries, empty ? describeEmptyQueue() : null);
     }
 
-    /** Adds a message and returns its ID. */
+    /** Adds a message, and returns an element of {@link QueueAnswer#ids}. */
     long enqueue(Enqueue enqueue) {
-        QueueHead counters = changeHead();
-        int sizeBound = Math.max(SMALL_MESSAGE_BYTES, enqueue.message().length());
-        long id;
-        if (enqueue.delayMillis() > 0) {
-            id = counters.nextDelayedId;
-            counters.nextDelayedId += 2;
-            put(MessageTimer.scheduled(after(enqueue.delayMillis()), id, 0, sizeBound));
-        } else {
-            id = counters.nextId;
-            counters.nextId += 2;
-            if (sizeBound > SMALL_MESSAGE_BYTES) {
-                counters.lastLargeId = id;
-            }
+        String key = enqueue.deduplicationKey();
+        Deduplication.Holder holder =
+                key == null ? null : deduplication.holder(key).orElse(null);
+        if (holder != null
+                && (holder.forFixedTime() || findDeadLetter(holder.id()).isEmpty())) {
+            return QueueAnswer.duplicateOf(holder.id());
         }
-        transaction.put(keys.message(id), enqueue.message());
+        if (enqueue.maxSize() > 0 && hasAtLeast(enqueue.maxSize())) {
+            return QueueAnswer.QUEUE_FULL;
+        }
+        QueueHead counters = upgradeHead();
+        int sizeBound = Math.max(SMALL_MESSAGE_BYTES, enqueue.message().length());
+        String keyToRelease = enqueue.windowMillis() == 0 ? key : null;
+        long id = counters.takeId(enqueue.delayMillis() > 0);
+        if (enqueue.delayMillis() > 0) {
+            put(MessageTimer.first(after(enqueue.delayMillis()), id, sizeBound, keyToRelease));
+        } else {
+            counters.lastLargeId = sizeBound > SMALL_MESSAGE_BYTES ? id : counters.lastLargeId;
+            counters.lastKeyedId = keyToRelease != null ? id : counters.lastKeyedId;
+        }
+        transaction.put(keys.message(id), new StoredMessage(enqueue.message(), now(), keyToRelease).encode(id));
+        if (key != null) {
+            deduplication.hold(key, id, enqueue.windowMillis());
+        }
         return id;
     }
 
-    /** Applies an action to a received message. Returns false, and changes nothing, if the receipt is stale. */
-    boolean settle(Settlement settlement) {
-        MessageTimer timer = find(settlement.receipt());
-        if (timer == null) {
-            return false;
+    /** Counts the messages only if the bound in the head, which grows with every enqueue, has reached the size. */
+    private boolean hasAtLeast(long size) {
+        QueueHead counters = readHead();
+        if (counters != null && counters.sizeBound >= size && !counted) {
+            Store limited = store.until(Bookkeeping.deadlineNanos(transaction));
+            counters.sizeBound = Bookkeeping.count(transaction, keys.messages(limited));
+            counted = true;
         }
-        remove(timer);
-        long id = timer.id();
+        return counters != null && counters.sizeBound >= size;
+    }
+
+    private Optional<MessageTimer> findDeadLetter(long id) {
+        return timers.locate(id).filter(timer -> timer.isDeadLetter(now()));
+    }
+
+    /** Applies an action to a message. Returns false, and changes nothing, if the receipt or the ID is stale. */
+    boolean settle(Settlement settlement) {
+        long id = settlement.receipt().id();
+        Optional<MessageTimer> found = switch (settlement.action()) {
+            case CANCEL_BY_ID -> timers.locate(id);
+            case REQUEUE_BY_ID -> findDeadLetter(id);
+            default -> timers.find(settlement.receipt());
+        };
+        if (found.isEmpty()) {
+            return settlement.action() == Action.CANCEL_BY_ID && cancelNew(id);
+        }
+        MessageTimer timer = found.get();
+        timers.remove(timer);
         int deliveries = timer.deliveries();
-        int size = timer.sizeBound();
         MessageTimer next = switch (settlement.action()) {
-            case ACKNOWLEDGE -> null;
+            case ACKNOWLEDGE, CANCEL_BY_ID -> null;
             case REJECT ->
                 timer.index() == Index.LAST_DELIVERY
-                        ? new MessageTimer(Index.LAST_DELIVERY, now(), id, token(), deliveries, size, false)
-                        : MessageTimer.scheduled(after(settlement.millis()), id, deliveries, size);
+                        ? timer.next(Index.LAST_DELIVERY, now(), token(), deliveries, reasonOf(settlement, timer))
+                        : timer.scheduled(after(settlement.millis()), deliveries);
             case EXTEND ->
-                new MessageTimer(timer.index(), after(settlement.millis()), id, timer.token(), deliveries, size, true);
-            case RETURN -> MessageTimer.scheduled(AT_ONCE, id, deliveries - 1, size);
-            case REQUEUE -> MessageTimer.scheduled(now(), id, 0, size);
+                timer.next(timer.index(), after(settlement.millis()), timer.token(), deliveries, timer.reason())
+                        .withLocator();
+            case RETURN -> timer.scheduled(AT_ONCE, deliveries - 1);
+            case REQUEUE, REQUEUE_BY_ID -> timer.scheduled(now(), 0);
         };
         if (next == null) {
-            transaction.delete(keys.message(id));
+            delete(id, timer.deduplicationKey());
             return true;
         }
         put(next);
@@ -143,6 +190,47 @@ final class StoredQueue {
             changeHead();
         }
         return true;
+    }
+
+    private @Nullable String reasonOf(Settlement rejection, MessageTimer timer) {
+        if (rejection.reason() != null || legacy) {
+            return rejection.reason();
+        }
+        return timer.reason() == null || timer.reason().equals(TIMED_OUT) ? REJECTED : timer.reason();
+    }
+
+    /** Deletes a message that has no timer. Returns false if there is no such message. */
+    private boolean cancelNew(long id) {
+        QueueHead counters = readHead();
+        if (counters == null
+                || !counters.isNew(id)
+                || transaction.metadata(keys.message(id)).isEmpty()) {
+            return false;
+        }
+        if (counters.isLegacy()) {
+            // The upgrade of the head adds a few bytes, which happens only once for each queue.
+            NodeInternals.allowOnFullNode(transaction);
+        }
+        gaps.remove(upgradeHead(), id);
+        delete(id, keyToRelease(counters, id));
+        return true;
+    }
+
+    /** Returns the deduplication key that a message without a timer must release, or null. */
+    private @Nullable String keyToRelease(QueueHead counters, long id) {
+        return id > counters.lastKeyedId || QueueHead.isLegacy(id)
+                ? null
+                : transaction
+                        .get(keys.message(id))
+                        .map(value -> StoredMessage.decode(id, value).deduplicationKey())
+                        .orElse(null);
+    }
+
+    private void delete(long id, @Nullable String keyToRelease) {
+        transaction.delete(keys.message(id));
+        if (keyToRelease != null) {
+            deduplication.release(keyToRelease, id);
+        }
     }
 
     /** Writes the head if an operation has changed the head or needs to wake the waiting consumers. */
@@ -206,14 +294,14 @@ final class StoredQueue {
             }
         }
         if (timer != null) {
-            remove(due.remove());
+            timers.remove(due.remove());
         }
         return timer;
     }
 
     private MessageTimer takeNew(QueueHead counters) {
         long id = counters.firstNewId;
-        counters.firstNewId += 2;
+        gaps.remove(counters, id);
         counters.overtakings = 0;
         int size = id > counters.lastLargeId
                 ? 0
@@ -221,20 +309,19 @@ final class StoredQueue {
                         .metadata(keys.message(id))
                         .map(KeyInfo::valueLength)
                         .orElse(0);
-        return MessageTimer.scheduled(AT_ONCE, id, 0, Math.max(SMALL_MESSAGE_BYTES, size));
+        return MessageTimer.first(AT_ONCE, id, Math.max(SMALL_MESSAGE_BYTES, size), keyToRelease(counters, id));
     }
 
     /** Hides a message from other consumers for the visibility timeout of a demand. */
     private Receipt lease(MessageTimer available, Demand demand) {
         int deliveries = available.deliveries() + 1;
-        MessageTimer timer = new MessageTimer(
-                deliveries >= demand.maxDeliveries() ? Index.LAST_DELIVERY : Index.RECEIVED,
+        boolean last = deliveries >= demand.maxDeliveries();
+        MessageTimer timer = available.next(
+                last ? Index.LAST_DELIVERY : Index.RECEIVED,
                 after(demand.visibilityMillis()),
-                available.id(),
                 token(),
                 deliveries,
-                available.sizeBound(),
-                false);
+                last && !legacy ? TIMED_OUT : null);
         put(timer);
         deliveredBytes += timer.sizeBound();
         return timer.receipt();
@@ -255,46 +342,12 @@ final class StoredQueue {
                 transaction.metadata(keys.head).map(KeyInfo::version).orElse(0L), dueInMillis);
     }
 
-    private static Index indexOf(Receipt receipt) {
-        return receipt.last() ? Index.LAST_DELIVERY : Index.RECEIVED;
-    }
-
-    /** Returns the timer of a delivery, or null if the delivery is stale. */
-    private @Nullable MessageTimer find(Receipt receipt) {
-        return timerAt(receipt, receipt.dueMillis())
-                .or(() -> transaction
-                        .get(keys.extension(receipt.id()))
-                        .flatMap(time -> timerAt(
-                                receipt,
-                                ByteBuffer.wrap(UnsafeBytes.array(time)).getLong())))
-                .orElse(null);
-    }
-
-    private Optional<MessageTimer> timerAt(Receipt receipt, long dueMillis) {
-        return transaction
-                .get(keys.timer(indexOf(receipt), dueMillis, receipt.id()))
-                .map(value -> MessageTimer.decode(indexOf(receipt), dueMillis, receipt.id(), value))
-                .filter(timer -> timer.token() == receipt.token());
-    }
-
     private void put(MessageTimer timer) {
         QueueHead counters = timer.index() == Index.LAST_DELIVERY ? null : readHead();
         if (counters != null && timer.dueMillis() < counters.nothingDueBeforeMillis) {
             changeHead().nothingDueBeforeMillis = timer.dueMillis();
         }
-        transaction.put(keys.timer(timer.index(), timer.dueMillis(), timer.id()), timer.encode());
-        if (timer.extended()) {
-            byte[] time =
-                    ByteBuffer.allocate(Long.BYTES).putLong(timer.dueMillis()).array();
-            transaction.put(keys.extension(timer.id()), UnsafeBytes.wrap(time));
-        }
-    }
-
-    private void remove(MessageTimer timer) {
-        transaction.delete(keys.timer(timer.index(), timer.dueMillis(), timer.id()));
-        if (timer.extended()) {
-            transaction.delete(keys.extension(timer.id()));
-        }
+        timers.put(legacy && QueueHead.isLegacy(timer.id()) ? timer : timer.withLocator());
     }
 
     private @Nullable QueueHead readHead() {
@@ -308,11 +361,21 @@ final class StoredQueue {
     private QueueHead changeHead() {
         QueueHead counters = readHead();
         if (counters == null) {
-            counters = QueueHead.create(store.scheduler().randomId());
+            counters = QueueHead.create(store.scheduler().randomId(), legacy);
             head = counters;
             transaction.put(keys.directoryEntry(), keys.head);
         }
         headChanged = true;
+        return counters;
+    }
+
+    /** Like {@link #changeHead}, but also ends the use of legacy IDs if the cluster version permits that. */
+    private QueueHead upgradeHead() {
+        QueueHead counters = changeHead();
+        if (counters.isLegacy() && !legacy) {
+            long nextId = counters.distantId(store.scheduler().randomId(), false);
+            Bookkeeping.uncounted(transaction, () -> IdGaps.jump(keys, counters, nextId, transaction::put));
+        }
         return counters;
     }
 

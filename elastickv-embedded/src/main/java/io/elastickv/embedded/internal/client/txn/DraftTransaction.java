@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.client.txn;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.DistributedQueue;
+import io.elastickv.api.EnqueueOptions;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.Fence;
 import io.elastickv.api.KeyInfo;
@@ -39,6 +40,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,6 +72,7 @@ final class DraftTransaction
     private boolean allowedOnFullNode;
     private boolean mayUseReserve;
     private int minMarkedBytes = Integer.MAX_VALUE;
+    private boolean counting = true;
     private boolean ended;
 
     /** Not null while {@link #withBatchedReads} is running. */
@@ -93,7 +96,9 @@ final class DraftTransaction
     private void use(Bytes key, int addedValueBytes) {
         checkNotEnded();
         ApiMapping.checkKey(key);
-        size.add(key, addedValueBytes);
+        if (counting) {
+            size.add(key, addedValueBytes);
+        }
     }
 
     private Draft.@Nullable Write latestWrite(Bytes key) {
@@ -364,12 +369,47 @@ final class DraftTransaction
 
     @Override
     public <T> long enqueue(DistributedQueue<T> queue, T message, Duration delay) {
-        return TransactionalQueue.of(queue).enqueueIn(this, message, delay);
+        return enqueue(queue, message, EnqueueOptions.defaults().delay(delay)).id();
+    }
+
+    @Override
+    public <T> DistributedQueue.Enqueued enqueue(DistributedQueue<T> queue, T message, EnqueueOptions options) {
+        return TransactionalQueue.of(queue).enqueueIn(this, message, options);
+    }
+
+    @Override
+    public boolean cancel(DistributedQueue<?> queue, long id) {
+        return TransactionalQueue.of(queue).cancelIn(this, id);
     }
 
     @Override
     public boolean acknowledge(QueueMessage<?> message) {
         return TransactionalQueue.Message.of(message).acknowledgeIn(this);
+    }
+
+    long deadlineNanos() {
+        return deadlineNanos;
+    }
+
+    /** See {@link Bookkeeping#uncounted}. */
+    void uncounted(Runnable accesses) {
+        counting = false;
+        try {
+            accesses.run();
+        } finally {
+            counting = true;
+        }
+    }
+
+    /** Returns the number of keys that the uncommitted writes add to an interval, which may be negative. */
+    long uncommittedGrowth(KeyInterval keys) {
+        List<Bytes> written = Stream.concat(draft.writtenKeys().stream(), writes.keySet().stream())
+                .filter(key -> keys.contains(UnsafeBytes.array(key)))
+                .distinct()
+                .toList();
+        attempt.read(written, false, deadlineNanos);
+        return written.stream().filter(key -> entry(key, false) != null).count()
+                - written.stream().filter(key -> stored(key, false) != null).count();
     }
 
     /** See {@link Attempt#leaderMillis}. */

@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.client.txn;
 
 import io.elastickv.api.DistributedQueue;
+import io.elastickv.api.EnqueueOptions;
 import io.elastickv.api.QueueMessage;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.internal.Wrapper;
-import java.time.Duration;
 import java.util.Objects;
 
 /** The operations that a transaction needs from a work queue. */
@@ -35,6 +35,9 @@ public interface TransactionalQueue<T> extends DistributedQueue<T> {
                 "queue " + queue.name() + " was not created by an Elastickv node; pass a queue obtained from the node");
     }
 
-    /** Implements {@link Transaction#enqueue(DistributedQueue, Object, Duration)}. */
-    long enqueueIn(Transaction transaction, T message, Duration delay);
+    /** Implements {@link Transaction#enqueue(DistributedQueue, Object, EnqueueOptions)}. */
+    Enqueued enqueueIn(Transaction transaction, T message, EnqueueOptions options);
+
+    /** Implements {@link Transaction#cancel}. */
+    boolean cancelIn(Transaction transaction, long id);
 }

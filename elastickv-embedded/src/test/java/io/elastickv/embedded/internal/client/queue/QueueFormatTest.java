@@ -26,12 +26,20 @@ class QueueFormatTest {
     private static final Receipt RECEIPT = new Receipt(2, 3, 4, true, 5);
     private static final String RECEIPT_HEX = "0000000000000002" + "0000000000000003" + "040105";
     private static final QueueRequest REQUEST = new QueueRequest(
-            List.of(new QueueRequest.Enqueue(Bytes.utf8("a"), 7)),
+            List.of(new QueueRequest.Enqueue(Bytes.utf8("a"), 7, null, 0, 0)),
             List.of(new QueueRequest.Settlement(Action.REQUEUE, RECEIPT, 8)),
             List.of(new QueueRequest.Demand(9, 10, 11)));
     private static final QueueAnswer ANSWER =
             new QueueAnswer(List.of(6L), List.of(true), List.of(List.of(RECEIPT)), new QueueAnswer.Empty(7, 8));
-    private static final MessageTimer TIMER = new MessageTimer(Index.RECEIVED, 1, 2, 3, 4, 5, true);
+    private static final MessageTimer TIMER = new MessageTimer(Index.RECEIVED, 1, 2, 3, 4, 5, true, null, null);
+    private static final MessageTimer DETAILED_TIMER =
+            new MessageTimer(Index.LAST_DELIVERY, 1, 2, 3, 4, 5, true, "k", "r");
+    private static final QueueRequest NEW_REQUEST = new QueueRequest(
+            List.of(new QueueRequest.Enqueue(Bytes.utf8("a"), 7, "k", 8, 9)),
+            List.of(new QueueRequest.Settlement(Action.REQUEUE_BY_ID, RECEIPT, 8, "r")),
+            List.of());
+    private static final long NEW_ID = 1L << 62;
+    private static final StoredMessage MESSAGE = new StoredMessage(Bytes.utf8("a"), 7, "k");
 
     private static String hex(Bytes bytes) {
         return HEX.formatHex(bytes.toByteArray());
@@ -43,7 +51,9 @@ class QueueFormatTest {
         List<Bytes> all = List.of(
                 keys.head,
                 keys.message(2),
-                keys.extension(2),
+                keys.locator(2),
+                keys.gap(2),
+                keys.deduplication("k"),
                 keys.timer(Index.SCHEDULED, 1, 2),
                 keys.timer(Index.RECEIVED, 1, 2),
                 keys.timer(Index.LAST_DELIVERY, 1, 2));
@@ -54,6 +64,8 @@ class QueueFormatTest {
                         "017168",
                         "01716d" + id,
                         "017165" + id,
+                        "017167" + id,
+                        "01716400016b",
                         "017173" + timeAndId,
                         "017172" + timeAndId,
                         "01716c" + timeAndId);
@@ -65,7 +77,7 @@ class QueueFormatTest {
     @Test
     void valuesHaveTheDocumentedLayout() {
         String head = "01" + "0000000000000004".repeat(2) + "0000000000000005" + "0000000000000000" + "0009";
-        QueueHead counters = QueueHead.create(16);
+        QueueHead counters = QueueHead.create(16, true);
         counters.nothingDueBeforeMillis = 9;
         assertThat(hex(counters.encode())).isEqualTo(head);
         assertThat(hex(QueueHead.decode(Bytes.copyOf(HEX.parseHex(head))).encode()))
@@ -86,6 +98,38 @@ class QueueFormatTest {
     }
 
     @Test
+    void theFormatsOfTheFourthVersionHaveTheDocumentedLayout() {
+        QueueHead counters = QueueHead.create(16, false);
+        counters.lastKeyedId = 6;
+        counters.lastGapId = 7;
+        counters.sizeBound = 8;
+        String head = "02" + "4000000000000002".repeat(2) + "4000000000000003" + "0000000000000000" + "0000"
+                + "0000000000000006" + "0000000000000007" + "0000000000000008";
+        assertThat(hex(QueueHead.decode(counters.encode()).encode())).isEqualTo(head);
+        assertThat(hex(DETAILED_TIMER.encode())).isEqualTo("02" + "0000000000000003" + "040501" + "0100016b01000172");
+        assertThat(MessageTimer.decode(Index.LAST_DELIVERY, 1, 2, DETAILED_TIMER.encode()))
+                .isEqualTo(DETAILED_TIMER);
+        assertThat(hex(MESSAGE.encode(NEW_ID))).isEqualTo("0107" + "0100016b" + "61");
+        assertThat(StoredMessage.decode(NEW_ID, MESSAGE.encode(NEW_ID))).isEqualTo(MESSAGE);
+        assertThat(hex(MESSAGE.encode(NEW_ID - 1))).isEqualTo("61");
+        byte[] request = ByteWriter.encode(NEW_REQUEST);
+        assertThat(HEX.formatHex(request))
+                .isEqualTo("02" + "01016107" + "0100016b0809" + "0106" + RECEIPT_HEX + "0801000172" + "00");
+        assertThat(ByteReader.decode("request", request, QueueRequest::read)).isEqualTo(NEW_REQUEST);
+    }
+
+    @Test
+    void aThousandImportsInARowKeepTheIdsFarApart() {
+        Random random = new Random(1);
+        QueueHead head = QueueHead.create(-1, false);
+        for (int i = 0; i < 1_000; i++) {
+            long next = head.distantId(random.nextLong(), false);
+            assertThat(next).isEven().isGreaterThan(head.nextId + (1L << 40));
+            IdGaps.jump(new QueueKeys("q"), head, next, (key, value) -> {});
+        }
+    }
+
+    @Test
     void theLargestAnswerCanBeStoredForARepeatedCall() {
         Receipt longest = new Receipt(-1, -1, Long.MAX_VALUE, true, Integer.MAX_VALUE);
         QueueAnswer largest = new QueueAnswer(
@@ -101,7 +145,12 @@ class QueueFormatTest {
         fuzz(ByteWriter.encode(REQUEST), bytes -> ByteReader.decode("request", bytes, QueueRequest::read));
         fuzz(ByteWriter.encode(ANSWER), bytes -> ByteReader.decode("answer", bytes, QueueAnswer::read));
         fuzz(TIMER.encode().toByteArray(), bytes -> MessageTimer.decode(Index.RECEIVED, 1, 2, Bytes.copyOf(bytes)));
-        fuzz(QueueHead.create(16).encode().toByteArray(), bytes -> QueueHead.decode(Bytes.copyOf(bytes)));
+        fuzz(ByteWriter.encode(NEW_REQUEST), bytes -> ByteReader.decode("request", bytes, QueueRequest::read));
+        fuzz(
+                DETAILED_TIMER.encode().toByteArray(),
+                bytes -> MessageTimer.decode(Index.RECEIVED, 1, 2, Bytes.copyOf(bytes)));
+        fuzz(MESSAGE.encode(NEW_ID).toByteArray(), bytes -> StoredMessage.decode(NEW_ID, Bytes.copyOf(bytes)));
+        fuzz(QueueHead.create(16, false).encode().toByteArray(), bytes -> QueueHead.decode(Bytes.copyOf(bytes)));
     }
 
     private static void fuzz(byte[] valid, Consumer<byte[]> decoder) {
