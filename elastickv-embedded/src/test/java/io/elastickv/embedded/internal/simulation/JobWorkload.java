@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 final class JobWorkload extends Workload {
     private static final String NAME = "tasks{b}";
     private static final int MAX_SIZE = 6;
+    private static final Duration PARKED = Duration.ofDays(1);
 
     /** The messages whose enqueue has succeeded, by their IDs. */
     private final Map<Long, Job> jobs = new LinkedHashMap<>();
@@ -48,7 +49,8 @@ final class JobWorkload extends Workload {
     private boolean finished;
 
     /** @param heldKey the deduplication key if the message is delayed too long to become a dead letter, or null */
-    private record Job(long id, long value, @Nullable String heldKey) {}
+    private record Job(
+            long id, long value, boolean limited, @Nullable String heldKey) {}
 
     JobWorkload(ServiceRun run, SplittableRandom random) {
         super(run, random);
@@ -107,9 +109,18 @@ final class JobWorkload extends Workload {
 
     private void enqueue(ClientLayer client) {
         long value = ++lastValue;
+        if (!client.isUpgraded() && value <= MAX_SIZE) {
+            // These messages have the format of cluster version 3, which has no size limit.
+            Duration delay = random.nextBoolean() ? PARKED : Duration.ZERO;
+            run.call(client, "unlimited enqueue of task " + value)
+                    .async(
+                            () -> client.queues.queue(NAME, Codecs.int64()).enqueueAsync(value, delay),
+                            id -> added(new Job(id, value, false, null)));
+            return;
+        }
         String key = random.nextBoolean() ? "key " + random.nextInt(2) : null;
         boolean parked = random.nextInt(4) == 0;
-        EnqueueOptions delayed = EnqueueOptions.defaults().delay(parked ? Duration.ofDays(1) : Duration.ZERO);
+        EnqueueOptions delayed = EnqueueOptions.defaults().delay(parked ? PARKED : Duration.ZERO);
         EnqueueOptions options = key == null ? delayed : delayed.deduplicate(key);
         ServiceCall call = run.call(client, "enqueue of task " + value + " with " + key);
         Supplier<CompletableFuture<Enqueued>> enqueue = anyForm(
@@ -120,7 +131,7 @@ final class JobWorkload extends Workload {
                 () -> enqueue.get().thenApply(Optional::of).exceptionally(JobWorkload::emptyIfFull),
                 result -> result.ifPresent(enqueued -> {
                     if (!enqueued.duplicate()) {
-                        added(new Job(enqueued.id(), value, parked ? key : null));
+                        added(new Job(enqueued.id(), value, true, parked ? key : null));
                     } else if (key == null || wasRemovedBefore(enqueued.id(), call.began)) {
                         run.violated("jobs", call + " was a duplicate of a message that held no key");
                     }
@@ -142,7 +153,7 @@ final class JobWorkload extends Workload {
         List<Job> stored = jobs.values().stream()
                 .filter(each -> isCertainlyStored(each.id))
                 .toList();
-        if (stored.size() > MAX_SIZE) {
+        if (stored.stream().filter(Job::limited).count() > MAX_SIZE) {
             run.violated("jobs", "the queue exceeds its size limit with " + stored);
         }
         if (job.heldKey != null
@@ -156,8 +167,10 @@ final class JobWorkload extends Workload {
 
     private void cancel(ClientLayer client, long id) {
         ServiceCall call = run.call(client, "cancellation of message " + id);
+        // A leader that does not know of the upgrade yet may move an old message while a cancellation looks for it.
+        boolean mustFind = jobs.get(id).limited || run.clients().stream().allMatch(ClientLayer::isUpgraded);
         remove(call, id, anyForm(call, () -> queue(client).cancelAsync(id), tx -> tx.cancel(queue(client), id)), () -> {
-            if (isCertainlyStored(id)) {
+            if (mustFind && isCertainlyStored(id)) {
                 run.violated("jobs", call + " did not find the message");
             }
         });

@@ -221,8 +221,11 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
         int version = enqueue.clusterVersion();
         CompletableFuture<Long> answer = store.isActive(version) || !store.isActive(ClusterVersion.THIRD)
                 ? node.enqueue(keys, enqueue, deadlineNanos, blocking)
-                : RequiredVersion.await(node.direct, version)
-                        .thenCompose(active -> node.enqueue(keys, enqueue, deadlineNanos, blocking));
+                : Prerequisites.sendAfter(
+                        node.direct,
+                        RequiredVersion.await(node.direct, version),
+                        deadlineNanos,
+                        () -> node.enqueue(keys, enqueue, deadlineNanos, blocking));
         return answer.thenApply(this::toEnqueued);
     }
 
@@ -259,17 +262,14 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
         return toEnqueued(answer);
     }
 
-    /** Returns a future that completes, on any thread, when the queue can find a message by its ID. */
-    private CompletableFuture<Boolean> prepareLookup(long id, long deadlineNanos) {
-        return RequiredVersion.await(node.direct.until(deadlineNanos), ClusterVersion.FOURTH)
-                .thenCompose(active -> node.legacyTimers.locate(keys, id, deadlineNanos));
-    }
-
     /** Returns a future that completes on any thread. */
     private CompletableFuture<Boolean> settleById(Action action, long id, boolean blocking) {
         long deadlineNanos = store.deadlineNanos();
-        return prepareLookup(id, deadlineNanos)
-                .thenCompose(prepared -> node.settle(keys, Settlement.byId(action, id), deadlineNanos, blocking));
+        return Prerequisites.sendAfter(
+                node.direct,
+                Prerequisites.ofLookup(node, keys, id, deadlineNanos),
+                deadlineNanos,
+                () -> node.settle(keys, Settlement.byId(action, id), deadlineNanos, blocking));
     }
 
     @Override
@@ -285,7 +285,7 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
     @Override
     public boolean cancelIn(Transaction transaction, long id) {
         if (QueueHead.isLegacy(id) || !store.isActive(ClusterVersion.FOURTH)) {
-            store.await(false, here -> prepareLookup(id, Bookkeeping.deadlineNanos(transaction)));
+            store.await(false, here -> Prerequisites.ofLookup(node, keys, id, Bookkeeping.deadlineNanos(transaction)));
         }
         StoredQueue stored = new StoredQueue(store, transaction, keys);
         boolean cancelled = stored.settle(Settlement.byId(Action.CANCEL_BY_ID, id));
