@@ -58,6 +58,7 @@ final class ClientLayer {
     private final Resolver resolver;
     private final PageSweeper sweeper;
     private final MapServices maps;
+    private final CallbackBatcher subscribers;
 
     ClientLayer(SimProcess process, ServiceRun run, SplittableRandom random) {
         this.process = process;
@@ -88,10 +89,14 @@ final class ClientLayer {
                 new NodeFunctions(self, store, routing.router, new FunctionPeers(), transactions.executor(), bodies);
         routing.register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());
         functions = nodeFunctions;
-        queues = new NodeQueues(store, nodeFunctions, callbacks, callbacks);
+        // The application's executor is sometimes busy for longer than a visibility timeout.
+        Executor handlers = task -> scheduler.schedule(
+                random.nextInt(12) == 0 ? random.nextLong(3_000 * MILLI) : 1, () -> scheduler.executeBlocking(task));
+        queues = new NodeQueues(store, nodeFunctions, callbacks, handlers);
         internals = new StoreInternals(store, nodeFunctions);
         sets = new Sets(store, nodeFunctions);
-        messages = new NodeMessages(self, store, polls, new PeerRpc(), callbacks, callbacks);
+        subscribers = CallbackBatcher.forSubscribers(scheduler::executeBlocking);
+        messages = new NodeMessages(self, store, polls, new PeerRpc(), callbacks, subscribers::add);
         messages.setReachableNodes(
                 () -> run.simulation.nodeNames.stream().filter(routing::reaches).toList());
     }
@@ -133,6 +138,7 @@ final class ClientLayer {
             sweepPages();
         });
         scheduler.every(SessionExpiry.CHECK_MILLIS * MILLI, this::checkLeases);
+        scheduler.every(100 * MILLI, subscribers::help);
     }
 
     private void resolveAbandonedTransactions() {
@@ -163,10 +169,10 @@ final class ClientLayer {
         }
     }
 
-    /** Releases the locks, leaderships and intents of this process. */
+    /** Releases the messages, locks, leaderships and intents of this process. */
     CompletableFuture<Boolean> close() {
-        return coordination
-                .closeAsync()
+        return queues.closeAsync()
+                .thenCompose(returned -> coordination.closeAsync())
                 .thenCompose(released -> coordinators.close(store).thenApply(ended -> released));
     }
 
@@ -177,6 +183,13 @@ final class ClientLayer {
 
     Watch<Bytes, Bytes> watch(Bytes key, boolean exact) {
         return new KeyWatch<>(polls, store, key, exact, Decoder.RAW);
+    }
+
+    /** Blocks the calling thread for a span of virtual time. */
+    void sleep(long nanos) {
+        CompletableFuture<Boolean> over = new CompletableFuture<>();
+        scheduler.schedule(nanos, () -> over.complete(true));
+        store.await(false, here -> over);
     }
 
     /** Returns whether this process knows that cluster version 3 is active. */

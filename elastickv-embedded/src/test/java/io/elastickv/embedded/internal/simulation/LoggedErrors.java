@@ -6,6 +6,7 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.turbo.TurboFilter;
 import ch.qos.logback.core.spi.FilterReply;
 import io.elastickv.api.ElastickvException;
+import io.elastickv.api.QueueMessage;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -13,7 +14,7 @@ import org.slf4j.Marker;
 
 /**
  * Reports logged exceptions as violations. Event loops and callbacks log an unexpected exception and continue, so the
- * simulation would otherwise miss the defect.
+ * simulation would otherwise miss the defect. Also records the queue messages that warnings name.
  */
 final class LoggedErrors extends TurboFilter {
 
@@ -49,12 +50,15 @@ final class LoggedErrors extends TurboFilter {
         if (oracle != null && last instanceof Throwable failure && isUnexpected(logger.getName(), failure)) {
             oracle.failed(logger.getName() + " logged \"" + format + "\"", failure);
         }
+        if (oracle != null && arguments != null && !(last instanceof ApplicationError)) {
+            Stream.of(arguments).filter(QueueMessage.class::isInstance).forEach(oracle.warnedAbout::add);
+        }
         return FilterReply.NEUTRAL;
     }
 
     /** The storage components log the disk faults that the simulation injects, so their messages do not count. */
     private static boolean isUnexpected(String logger, Throwable failure) {
-        return !(failure instanceof ElastickvException)
+        return !(failure instanceof ElastickvException || failure instanceof ApplicationError)
                 && Stream.of(".client.", ".routing.", ".Futures", ".EventLoop").anyMatch(logger::contains);
     }
 }

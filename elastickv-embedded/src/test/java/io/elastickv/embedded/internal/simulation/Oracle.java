@@ -6,7 +6,9 @@ import io.elastickv.embedded.internal.raft.core.RaftCore;
 import io.elastickv.embedded.internal.raft.core.RaftMessage;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +38,9 @@ final class Oracle {
 
     @Nullable
     Violation violation;
+
+    /** The queue messages that a warning has named. They are compared by identity. */
+    final Set<Object> warnedAbout = new HashSet<>();
 
     long appliedEntries;
     long elections;

@@ -19,6 +19,7 @@ import io.elastickv.embedded.internal.transport.RpcFailure;
 import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -135,6 +136,18 @@ final class ProcessRouting implements SimulatedRouters.Transport {
             scheduler.execute(() -> callback.failure(RpcFailure.NOT_SENT));
             return;
         }
+        Objects.requireNonNull(simulation.services)
+                .requestFaults
+                .send(
+                        scheduler,
+                        method,
+                        payload,
+                        timeoutNanos,
+                        callback,
+                        receiver -> send(peer, method, payload, timeoutNanos, receiver));
+    }
+
+    private void send(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
         Rpc.call(process, simulation.node(peer), method, payload, timeoutNanos, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {

@@ -24,7 +24,8 @@ final class ServicePlan {
         WATCHES,
         QUEUES,
         TOPICS,
-        COLLECTIONS
+        COLLECTIONS,
+        LISTENERS
     }
 
     final Set<Kind> workloads = EnumSet.noneOf(Kind.class);
@@ -62,12 +63,19 @@ final class ServicePlan {
         for (int i = workloads.isEmpty() ? 1 + random.nextInt(3) : 0; i > 0; i--) {
             workloads.add(kinds[random.nextInt(kinds.length)]);
         }
+        String only = System.getProperty("sim.workload");
+        if (only != null) {
+            workloads.clear();
+            workloads.add(Kind.valueOf(only));
+        }
         timeout = Duration.ofSeconds(random.nextBoolean() ? 3 : 10);
         lease = Duration.ofSeconds(1 + random.nextInt(3));
         burstCalls = 3 + random.nextInt(8);
         // The functions of queues and sets read ranges or pages, which blocks if the local replica cannot answer.
-        blockingBodies =
-                random.nextInt(4) == 0 || workloads.contains(Kind.QUEUES) || workloads.contains(Kind.COLLECTIONS);
+        blockingBodies = random.nextInt(4) == 0
+                || workloads.contains(Kind.QUEUES)
+                || workloads.contains(Kind.LISTENERS)
+                || workloads.contains(Kind.COLLECTIONS);
         slowBodies = random.nextInt(3) == 0;
         upgradeNanos =
                 random.nextInt(4) == 0 && mutation == Mutation.NONE ? 1 + random.nextLong(scenario.faultyNanos) : 0;
@@ -79,6 +87,11 @@ final class ServicePlan {
             // The watched keys must have expired when the run ends.
             maxClockOffsetMillis = random.nextInt(4) == 0 && !workloads.contains(Kind.WATCHES) ? 10_000 : 500;
         }
+    }
+
+    /** Returns whether a workload uses a queue or a topic. */
+    boolean hasMessages() {
+        return workloads.contains(Kind.QUEUES) || workloads.contains(Kind.LISTENERS) || workloads.contains(Kind.TOPICS);
     }
 
     /** Returns a random error of a wall clock. */

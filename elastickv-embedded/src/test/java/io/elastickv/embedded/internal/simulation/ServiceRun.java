@@ -34,6 +34,7 @@ final class ServiceRun {
     final TransactionCalls transactions;
     final Leftovers leftovers;
     final FaultTriggers triggers;
+    final RequestFaults requestFaults;
     final Map<ServiceSituation, Long> situations = new EnumMap<>(ServiceSituation.class);
     long successfulCalls;
 
@@ -65,8 +66,10 @@ final class ServiceRun {
                         case QUEUES -> new QueueWorkload(this, random.split());
                         case TOPICS -> new TopicWorkload(this, random.split());
                         case COLLECTIONS -> new CollectionWorkload(this, random.split());
+                        case LISTENERS -> new ListenerWorkload(this, random.split());
                     });
         }
+        requestFaults = new RequestFaults(this, random.split());
     }
 
     // ---- events of the simulation

@@ -19,6 +19,10 @@ enum ServiceSituation {
     SERVICE_STATE_MOVED,
     /** A call started while some nodes knew of cluster version 3 and others did not. */
     CALL_DURING_UPGRADE,
+    /** A single request was refused because its receiver was busy. */
+    REQUEST_REFUSED,
+    /** A single request or its answer was lost. */
+    REQUEST_OR_ANSWER_LOST,
 
     /** Two transactions that read the same ranges and inserted into them were in progress at once. */
     CONCURRENT_RANGE_INSERTS,
@@ -36,6 +40,8 @@ enum ServiceSituation {
     MESSAGE_DELIVERED_AGAIN,
     /** A consumer acknowledged a message after the queue had delivered the message again. */
     STALE_ACKNOWLEDGEMENT,
+    /** The handlers of listeners did a job twice, after a warning or the end of a process. */
+    LISTENER_COULD_NOT_PREVENT_REPEAT,
     /** A subscriber fell behind the history of its watch and received RESET. */
     WATCH_RESET,
     /** A subscriber resumed from a cursor. */

@@ -6,9 +6,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs many seeds of {@link Simulation} in which the nodes use transactions, functions, locks, elections and watches.
- * {@code -Dsim.services.seeds=N} sets the number of seeds, and {@code -Dsim.trace=true} prints the calls, faults and
- * log entries of a replayed seed. The properties {@code sim.seed}, {@code sim.faults}, {@code sim.log} and
+ * Runs many seeds of {@link Simulation} in which the nodes use transactions, functions, locks, elections, watches,
+ * queues and topics. {@code -Dsim.services.seeds=N} sets the number of seeds, and {@code -Dsim.trace=true} prints the
+ * calls, faults and log entries of a replayed seed. {@code -Dsim.workload=KIND} runs only one
+ * {@linkplain ServicePlan.Kind workload}. The properties {@code sim.seed}, {@code sim.faults}, {@code sim.log} and
  * {@code sim.first} work as in {@link WholeStackSimulationTest}.
  */
 @Tag("simulation")
@@ -54,6 +55,9 @@ class ServicesSimulationTest {
     private static void run(long first, long count, int threads) throws InterruptedException {
         RunStatistics figures = Seeds.run(first, count, threads, ServicesSimulationTest::scenario);
         System.out.println("services: " + figures.ofServices());
+        if (System.getProperty("sim.workload") != null) {
+            return; // One workload cannot reach all situations.
+        }
         assertThat(figures.serviceCalls()).isGreaterThan(30 * figures.seeds());
         for (ServiceSituation situation : ServiceSituation.values()) {
             assertThat(figures.reached(situation)).as("%s", situation).isGreaterThanOrEqualTo(figures.seeds() / 100);

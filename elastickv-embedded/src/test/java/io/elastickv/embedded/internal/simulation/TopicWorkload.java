@@ -1,6 +1,9 @@
 package io.elastickv.embedded.internal.simulation;
 
+import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
+
 import io.elastickv.api.Bytes;
+import io.elastickv.api.CodecException;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Topic;
@@ -10,22 +13,32 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes numbered messages on one topic, and subscribes on random nodes. All subscribers must receive the messages
- * in the same order, and a subscriber may miss a message only if the subscriber is notified of a gap.
+ * in the same order, and a subscriber may miss a message only if the subscriber is notified of a gap. Codecs and
+ * subscribers sometimes fail. At the end of the run, slow subscribers must not delay a fast subscriber.
  */
 final class TopicWorkload extends Workload {
     private static final String PROPERTY = "topic";
     private static final String NAME = "news{a}";
     private static final int MAX_SUBSCRIBERS = 6;
+    private static final int SLOW_SUBSCRIBERS = 12;
+    private static final long SLOW_NANOS = 80 * MILLI;
+    private static final long MAX_DELAY_NANOS = 300 * MILLI;
 
     /** The calls that publish. The value of a message is the position of its call in this list. */
     private final List<ServiceCall> publishes = new ArrayList<>();
 
     private final List<Subscriber> subscribers = new ArrayList<>();
     private @Nullable ServiceCall lastPublish;
+
+    /** The times at which the subscribers of the last check have begun their work, with the fast subscriber apart. */
+    private final List<Long> slowStarts = new ArrayList<>();
+
+    private long fastStart;
 
     private static final class Subscriber {
         final ServiceCall subscribe;
@@ -74,12 +87,53 @@ final class TopicWorkload extends Workload {
         Subscriber subscriber = new Subscriber(run.call(client, "subscription"));
         subscribers.add(subscriber);
         subscriber.subscribe.blocking(
-                () -> topic(client)
+                () -> client.messages
+                        .topic(NAME, Codecs.of("Message", Codecs.int64()::encode, bytes -> decode(subscriber, bytes)))
                         .subscribe(
-                                number -> subscriber.received.add(publishes.get(number.intValue())),
-                                failure -> run.simulation.oracle.failed("a subscriber of the topic failed", failure),
+                                number -> failSometimes(),
+                                failure -> {
+                                    if (!(failure instanceof ApplicationError || failure instanceof CodecException)) {
+                                        run.simulation.oracle.failed("a subscriber of the topic failed", failure);
+                                    }
+                                    failSometimes();
+                                },
                                 () -> subscriber.gaps.add(new Gap(run.stamp(), subscriber.received.size()))),
                 registration -> subscriber.registration = registration);
+    }
+
+    private Long decode(Subscriber subscriber, Bytes bytes) {
+        Long number = Codecs.int64().decode(bytes);
+        subscriber.received.add(publishes.get(number.intValue()));
+        failSometimes();
+        return number;
+    }
+
+    private void failSometimes() {
+        if (random.nextInt(8) == 0) {
+            throw new ApplicationError();
+        }
+    }
+
+    /** Publishes one message to slow subscribers and to a fast subscriber that has subscribed after them. */
+    private boolean publishBesideSlowSubscribers(ClientLayer client) {
+        Topic<Long> chat = client.messages.topic("chat", Codecs.int64());
+        CompletableFuture<Boolean> arrived = new CompletableFuture<>();
+        List<Watch.Registration> registrations = new ArrayList<>();
+        for (int i = 0; i < SLOW_SUBSCRIBERS; i++) {
+            registrations.add(chat.subscribe(number -> {
+                slowStarts.add(run.simulation.time.now());
+                client.sleep(SLOW_NANOS);
+            }));
+        }
+        Runnable fast = () -> {
+            fastStart = run.simulation.time.now();
+            arrived.complete(true);
+        };
+        registrations.add(chat.subscribe(number -> fast.run(), failure -> {}, fast));
+        chat.publish(0L);
+        client.store.await(false, here -> arrived);
+        registrations.forEach(Watch.Registration::close);
+        return true;
     }
 
     private List<Subscriber> living() {
@@ -91,6 +145,9 @@ final class TopicWorkload extends Workload {
     @Override
     void readFinalState(ClientLayer client) {
         lastPublish = publish(client);
+        run.call(client, "publication beside slow subscribers")
+                .withoutTimeout()
+                .blocking(() -> publishBesideSlowSubscribers(client), done -> {});
     }
 
     @Override
@@ -113,6 +170,11 @@ final class TopicWorkload extends Workload {
 
     @Override
     void check() {
+        if (!slowStarts.isEmpty() && fastStart - slowStarts.get(0) > MAX_DELAY_NANOS) {
+            throw new Violation(
+                    PROPERTY,
+                    "slow subscribers delayed a fast subscriber by " + (fastStart - slowStarts.get(0)) / MILLI + " ms");
+        }
         for (Subscriber subscriber : subscribers) {
             checkReceived(subscriber);
             checkMissed(subscriber);
