@@ -131,8 +131,8 @@ final class ClientLayer {
     }
 
     /** Opens the router and starts the periodic tasks. */
-    void start(long upgradeNanos) {
-        routing.start(upgradeNanos);
+    void start(long thirdVersionNanos, long fourthVersionNanos) {
+        routing.start(thirdVersionNanos, fourthVersionNanos);
         scheduler.every(Resolver.PERIOD_MILLIS * MILLI, () -> {
             resolveAbandonedTransactions();
             sweepPages();

@@ -48,18 +48,25 @@ final class ProcessRouting implements SimulatedRouters.Transport {
         this.router = SimulatedRouters.create(process.node.name, this, scheduler);
     }
 
-    /** Opens the router. The process learns at {@code upgradeNanos} that cluster version 3 is active. */
-    void start(long upgradeNanos) {
+    /** Opens the router. The arguments are the times at which the process learns that a cluster version is active. */
+    void start(long thirdVersionNanos, long fourthVersionNanos) {
         router.activated(ClusterVersion.SECOND);
-        if (upgradeNanos <= simulation.time.now()) {
-            router.activated(ClusterVersion.THIRD);
-        } else {
-            scheduler.schedule(upgradeNanos - simulation.time.now(), () -> router.activated(ClusterVersion.THIRD));
+        if (thirdVersionNanos < fourthVersionNanos) {
+            activateAt(thirdVersionNanos, ClusterVersion.THIRD);
         }
+        activateAt(fourthVersionNanos, ClusterVersion.FOURTH);
         router.open(firstClaims(), shard -> process.loop());
         router.onChange(table -> scheduler.execute(this::learnLocalLeaders));
         scheduler.every(EXPIRY_NANOS, () -> router.expireWaiting(process.nanos(), () -> "no problem is known"));
         scheduler.every(STATUS_NANOS, this::announceLeaderships);
+    }
+
+    private void activateAt(long nanos, int version) {
+        if (nanos <= simulation.time.now()) {
+            router.activated(version);
+        } else {
+            scheduler.schedule(nanos - simulation.time.now(), () -> router.activated(version));
+        }
     }
 
     private List<Claim> firstClaims() {

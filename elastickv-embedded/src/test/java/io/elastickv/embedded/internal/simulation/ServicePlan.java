@@ -25,7 +25,8 @@ final class ServicePlan {
         QUEUES,
         TOPICS,
         COLLECTIONS,
-        LISTENERS
+        LISTENERS,
+        JOBS
     }
 
     final Set<Kind> workloads = EnumSet.noneOf(Kind.class);
@@ -55,6 +56,9 @@ final class ServicePlan {
     /** The time at which the cluster activates cluster version 3, or 0 if that version is active from the start. */
     final long upgradeNanos;
 
+    /** The time from the activation of cluster version 3 to the activation of version 4. */
+    final long fourthVersionDelayNanos;
+
     private final long maxClockOffsetMillis;
 
     ServicePlan(Scenario scenario, Mutation mutation, SplittableRandom random) {
@@ -72,10 +76,7 @@ final class ServicePlan {
         lease = Duration.ofSeconds(1 + random.nextInt(3));
         burstCalls = 3 + random.nextInt(8);
         // The functions of queues and sets read ranges or pages, which blocks if the local replica cannot answer.
-        blockingBodies = random.nextInt(4) == 0
-                || workloads.contains(Kind.QUEUES)
-                || workloads.contains(Kind.LISTENERS)
-                || workloads.contains(Kind.COLLECTIONS);
+        blockingBodies = random.nextInt(4) == 0 || hasQueues() || workloads.contains(Kind.COLLECTIONS);
         slowBodies = random.nextInt(3) == 0;
         upgradeNanos =
                 random.nextInt(4) == 0 && mutation == Mutation.NONE ? 1 + random.nextLong(scenario.faultyNanos) : 0;
@@ -87,11 +88,18 @@ final class ServicePlan {
             // The watched keys must have expired when the run ends.
             maxClockOffsetMillis = random.nextInt(4) == 0 && !workloads.contains(Kind.WATCHES) ? 10_000 : 500;
         }
+        // The jobs workload needs version 4 for all its calls.
+        fourthVersionDelayNanos =
+                random.nextBoolean() || workloads.contains(Kind.JOBS) ? 0 : 1 + random.nextLong(scenario.faultyNanos);
     }
 
     /** Returns whether a workload uses a queue or a topic. */
     boolean hasMessages() {
-        return workloads.contains(Kind.QUEUES) || workloads.contains(Kind.LISTENERS) || workloads.contains(Kind.TOPICS);
+        return hasQueues() || workloads.contains(Kind.TOPICS);
+    }
+
+    private boolean hasQueues() {
+        return workloads.contains(Kind.QUEUES) || workloads.contains(Kind.LISTENERS) || workloads.contains(Kind.JOBS);
     }
 
     /** Returns a random error of a wall clock. */
@@ -104,6 +112,7 @@ final class ServicePlan {
         return workloads + ", timeout " + timeout.toSeconds() + " s, lease " + lease.toSeconds() + " s"
                 + ", clocks within " + 2 * maxClockOffsetMillis + " ms" + (slowBodies ? ", slow bodies" : "")
                 + (blockingBodies ? ", blocking bodies" : "")
-                + (upgradeNanos == 0 ? "" : ", upgrade at " + upgradeNanos / MILLI + " ms");
+                + (upgradeNanos == 0 ? "" : ", upgrade at " + upgradeNanos / MILLI + " ms")
+                + (fourthVersionDelayNanos == 0 ? "" : ", version 4 after " + fourthVersionDelayNanos / MILLI + " ms");
     }
 }

@@ -66,6 +66,7 @@ final class ServiceRun {
                         case QUEUES -> new QueueWorkload(this, random.split());
                         case TOPICS -> new TopicWorkload(this, random.split());
                         case COLLECTIONS -> new CollectionWorkload(this, random.split());
+                        case JOBS -> new JobWorkload(this, random.split());
                         case LISTENERS -> new ListenerWorkload(this, random.split());
                     });
         }
@@ -88,7 +89,12 @@ final class ServiceRun {
             // After a restart, a node may need a moment to learn again that the new cluster version is active.
             knownNanos = Math.max(plan.upgradeNanos, simulation.time.now()) + random.nextLong(SECOND + SECOND / 2);
         }
-        client.start(knownNanos);
+        long fourthKnownNanos = knownNanos;
+        if (plan.fourthVersionDelayNanos > 0) {
+            long activeNanos = plan.upgradeNanos + plan.fourthVersionDelayNanos;
+            fourthKnownNanos = Math.max(knownNanos, activeNanos + random.nextLong(SECOND));
+        }
+        client.start(knownNanos, fourthKnownNanos);
         transactions.register(client);
         workloads.forEach(workload -> workload.processStarted(client));
     }
