@@ -61,7 +61,8 @@ final class MessageStream {
      * whenever the node has no subscriptions.
      */
     CompletableFuture<WatchPosition> position(Store caller, SlotRange slots) {
-        return ensureStarted(caller).thenCompose(running -> read(caller, slots));
+        long deadlineNanos = caller.deadlineNanos();
+        return ensureStarted(caller).thenCompose(running -> read(caller.until(deadlineNanos), slots));
     }
 
     /** Returns a future that completes when this node has fetched a message, does not need it, or is far behind. */
@@ -78,8 +79,9 @@ final class MessageStream {
 
     private synchronized CompletableFuture<Boolean> ensureStarted(Store caller) {
         if (started == null || started.isCompletedExceptionally()) {
+            long deadlineNanos = caller.deadlineNanos();
             started = ThirdVersion.await(caller)
-                    .thenCompose(active -> read(caller, ALL_SLOTS))
+                    .thenCompose(active -> read(caller.until(deadlineNanos), ALL_SLOTS))
                     .thenApply(this::listenFrom);
         }
         return started;

@@ -165,10 +165,12 @@ public final class NodeMessages implements MessageBus {
         subscriptions.add(entry);
         boolean anySlot = scope == Scope.PATTERN || KeyspaceEvents.isChannel(name);
         SlotRange slots = anySlot ? MessageStream.ALL_SLOTS : new SlotRange(KeySlot.of(name), KeySlot.of(name));
+        long deadlineNanos = caller.deadlineNanos();
         CompletableFuture<@Nullable Void> registered = Futures.guarded(() -> stream.position(caller, slots))
                 .thenAccept(position -> subscriptions.start(entry, position))
-                .thenCompose(started ->
-                        anySlot ? setting.requestExpirations(caller) : CompletableFuture.completedFuture(false))
+                .thenCompose(started -> anySlot
+                        ? setting.requestExpirations(caller.until(deadlineNanos))
+                        : CompletableFuture.completedFuture(false))
                 .whenComplete((done, failure) -> {
                     if (failure != null) {
                         subscriptions.remove(entry);
