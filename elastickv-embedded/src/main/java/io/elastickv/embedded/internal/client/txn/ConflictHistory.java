@@ -26,8 +26,9 @@ record ConflictHistory(
         return new ConflictHistory(id, beganMillis, 0, false, Set.of(), Set.of());
     }
 
+    /** A very large transaction locks after its first conflict, because the timeout allows only a few attempts. */
     boolean needsLocks() {
-        return mustLock || conflicts >= OPTIMISTIC_ATTEMPTS;
+        return mustLock || conflicts >= OPTIMISTIC_ATTEMPTS || readKeys.size() > Transaction.MAX_KEYS;
     }
 
     /**
