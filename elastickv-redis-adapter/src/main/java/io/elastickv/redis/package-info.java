@@ -6,8 +6,8 @@
  * including these:
  *
  * <ul>
- *   <li>Geospatial commands, HyperLogLog, Redis functions, {@code SORT}, {@code MONITOR}, client tracking, Redis
- *       replication and RDB files are not supported. Their commands return an error that names the feature.
+ *   <li>Geospatial commands, Redis functions, {@code SORT}, {@code MONITOR}, client tracking, Redis replication and RDB
+ *       files are not supported. Their commands return an error that names the feature.
  *   <li>Commands, transactions and scripts may use keys in different slots, and {@code SELECT} offers the databases 0
  *       to 15. Outside a transaction or a script, a very large {@code MGET}, {@code DEL} or {@code EXISTS} is not
  *       atomic across slots.

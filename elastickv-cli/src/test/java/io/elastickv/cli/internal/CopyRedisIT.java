@@ -172,6 +172,16 @@ class CopyRedisIT {
     }
 
     @Test
+    void copiedHyperLogLogsGiveTheSameCounts() {
+        call(redis, "PFADD sparse a b c");
+        for (int i = 0; i < 3_000; i++) {
+            call(redis, "PFADD dense " + i);
+        }
+        copy(0);
+        assertSameReplies("PFCOUNT sparse", "PFADD dense a b", "PFCOUNT dense sparse", "GET dense");
+    }
+
+    @Test
     void copiesEveryTypeWithItsExpiryAndItsDatabase() {
         inRedis("SET text\u00ff \u0000\u00fe EX 9000", "HSET a}b{} z 1 a 2", "SADD set 3 1 2", "RPUSH list b a b");
         inRedis("ZADD zset -inf low 0.1 middle inf high", "EXPIRE list 9000", "SELECT 15", "SADD set other");

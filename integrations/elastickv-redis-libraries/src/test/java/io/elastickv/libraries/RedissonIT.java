@@ -52,6 +52,15 @@ final class RedissonIT {
     }
 
     @Test
+    void hyperLogLogsAreMergedAndCounted() {
+        clients.get(0).getHyperLogLog("redisson:monday").addAll(List.of("a", "b", "c"));
+        clients.get(1).getHyperLogLog("redisson:tuesday").addAll(List.of("c", "d"));
+        clients.get(2).getHyperLogLog("redisson:week").mergeWith("redisson:monday", "redisson:tuesday");
+
+        assertThat(clients.get(0).getHyperLogLog("redisson:week").count()).isEqualTo(4);
+    }
+
+    @Test
     void aLockProtectsACounter() throws Exception {
         clients.get(0).getBucket("redisson:counter").set(0);
 

@@ -6,7 +6,6 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Limits;
 import io.elastickv.api.Transaction;
-import io.elastickv.api.UpgradeStatus;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.redis.internal.acl.User;
@@ -21,7 +20,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
@@ -54,25 +52,17 @@ public final class CommandRunner {
     private static final String THROWN =
             "function " + FUNCTION + " has thrown " + InvalidRequestException.class.getName() + ": ";
 
-    /** The cluster version that introduced collections and hidden keys. */
-    private static final int COLLECTIONS_VERSION = 3;
-
-    /** The cluster version that introduced the HyperLogLog commands. */
-    private static final int FOURTH_VERSION = 4;
-
     /** The expected size from which a reply waits for memory before it is built. */
     private static final int LARGE_REPLY_BYTES = 1 << 20;
 
     private final Server server;
     private final CommandTable table;
 
-    /** Whether this node has learned the cluster's version at least once. */
-    private volatile boolean versionLearned;
-
     private final AsyncKeyValueStore store;
     private final AsyncKeyValueStore directStore;
     private final FallbackTransactions fallback;
     private final @Nullable NodeInternals internals;
+    private final VersionGate versions;
     private final InstantSource clock;
     private final TransactionLimiter limiter;
 
@@ -95,6 +85,7 @@ public final class CommandRunner {
                 : store;
         this.fallback = new FallbackTransactions(server, store);
         this.internals = NodeInternals.find(server.node()).orElse(null);
+        this.versions = new VersionGate(server, internals);
         this.clock = server.clock();
         this.limiter = new TransactionLimiter(server.timeout());
         this.pagedReads = new TransactionLimiter(server.timeout());
@@ -119,121 +110,32 @@ public final class CommandRunner {
 
     /** Returns whether collections, scripts, messages and the databases 1 to 15 are available. */
     public boolean supportsCollections() {
-        return internals != null && internals.supportsCollections();
+        return versions.supportsCollections();
     }
 
-    /**
-     * Returns the node's internal operations.
-     *
-     * @param feature the feature that needs the operations, for the error message
-     * @throws CommandException if cluster version 3 is not active
-     */
+    /** See {@link VersionGate#require}. */
     public NodeInternals require(String feature) {
-        if (internals == null || !internals.supportsCollections()) {
-            throw unsupported(feature);
-        }
-        return internals;
+        return versions.require(feature);
     }
 
     /** Returns the error for a feature that needs cluster version 3. */
     static CommandException unsupported(String feature) {
-        return needsVersion(COLLECTIONS_VERSION, feature);
+        return VersionGate.needsVersion(VersionGate.COLLECTIONS_VERSION, feature);
     }
 
-    /** Returns the error for a feature that needs a cluster version which is not active. */
-    static CommandException needsVersion(int version, String feature) {
-        return new CommandException("ERR " + feature + " needs cluster version " + version
-                + ", which is not active yet: finish the upgrade of all nodes");
-    }
-
-    /**
-     * Returns a future that completes when this node knows that cluster version 4 is active. The future fails at once
-     * if the upgrade is on hold or a node runs an older release.
-     */
-    private CompletableFuture<?> whenFourthVersionActive(String feature) {
-        NodeInternals node = internals;
-        if (node == null) {
-            return CompletableFuture.failedFuture(needsVersion(FOURTH_VERSION, feature));
-        }
-        return server.offLoop(() -> server.node().admin().upgradeStatus(server.timeout()))
-                .thenCompose(status -> {
-                    if (isBeforeUpgrade(status, FOURTH_VERSION)) {
-                        throw needsVersion(FOURTH_VERSION, feature);
-                    }
-                    return node.awaitFourthVersion();
-                });
-    }
-
-    /**
-     * Returns a future that completes when the result of {@link #supportsCollections()} can be trusted. That result may
-     * be wrongly false on a node that has just started, because the node does not know the cluster's version yet. The
-     * future fails if the cluster is unavailable.
-     *
-     * <p>If {@code supportsCollections()} is false, this method reads the cluster's upgrade status. If the upgrade to
-     * version 3 is on hold or a node runs an older release, false is the right result, and the future completes without
-     * further waiting. In the other cases, this method asks the store to count some of its hidden (internal) keys, and
-     * ignores the count. The request serves only as a way to wait, because the store delays it until this node knows
-     * that version 3 is active.
-     */
+    /** See {@link VersionGate#whenVersionKnown}. */
     public CompletableFuture<?> whenVersionKnown() {
-        NodeInternals node = internals;
-        if (node == null || node.supportsCollections()) {
-            return CompletableFuture.completedFuture(null);
-        }
-        return server.offLoop(() -> server.node().admin().upgradeStatus(server.timeout()))
-                .thenCompose(status -> isBeforeUpgrade(status, COLLECTIONS_VERSION)
-                        ? CompletableFuture.completedFuture(0L)
-                        : node.size(HiddenKeys.SETTING).exceptionally(failure -> {
-                            if (status.activeVersion() >= COLLECTIONS_VERSION) {
-                                throw new CompletionException(failure);
-                            }
-                            return 0L; // The activation is waiting for a node that is down.
-                        }));
+        return versions.whenVersionKnown();
     }
 
-    /**
-     * Like {@link #whenVersionKnown()}, but does not wait for an activation of version 3 that is still to come.
-     * Commands that also work in earlier versions use this method, because an activation can be delayed by a node that
-     * is down.
-     *
-     * @return a future of whether version 3 is inactive and cannot be activated at present, because the upgrade is on
-     *     hold or a node runs an older release. The result is false if the version cannot be determined, because the
-     *     application has wrapped the node.
-     */
+    /** See {@link VersionGate#whenActiveVersionKnown}. */
     public CompletableFuture<Boolean> whenActiveVersionKnown() {
-        NodeInternals node = internals;
-        if (node == null || node.supportsCollections()) {
-            return CompletableFuture.completedFuture(false);
-        }
-        return server.offLoop(() -> server.node().admin().upgradeStatus(server.timeout()))
-                .thenCompose(status -> {
-                    if (status.activeVersion() >= COLLECTIONS_VERSION) {
-                        return node.size(HiddenKeys.SETTING).thenApply(ignored -> false);
-                    }
-                    versionLearned = true;
-                    return CompletableFuture.completedFuture(isBeforeUpgrade(status, COLLECTIONS_VERSION));
-                });
+        return versions.whenActiveVersionKnown();
     }
 
-    /**
-     * Runs a handler once this node has learned the cluster's version. Only calls on a node that has just started have
-     * to wait.
-     */
+    /** See {@link VersionGate#handleWhenVersionLearned}. */
     public void handleWhenVersionLearned(Call call, Handler handler) {
-        if (versionLearned || internals == null || internals.supportsCollections()) {
-            handler.handle(call);
-            return;
-        }
-        Futures.whenDone(whenActiveVersionKnown().thenRun(() -> handler.handle(call)), (done, failure) -> {
-            if (failure != null) {
-                call.fail(failure);
-            }
-        });
-    }
-
-    private static boolean isBeforeUpgrade(UpgradeStatus status, int wanted) {
-        return status.activeVersion() < wanted
-                && (status.held() || status.nodeVersions().values().stream().anyMatch(version -> version < wanted));
+        versions.handleWhenVersionLearned(call, handler);
     }
 
     /** Returns the node's internal operations, which themselves wait for the cluster version that they need. */
@@ -339,8 +241,7 @@ public final class CommandRunner {
                 if (!supportsCollections() && !STRING_GROUPS.contains(spec.group())) {
                     feature = "the command '" + spec.fullName() + "'";
                 }
-                if (spec.group().equals(HyperLogLogCommands.GROUP)
-                        && (internals == null || !internals.isFourthVersionActive())) {
+                if (spec.group().equals(HyperLogLogCommands.GROUP) && !versions.isFourthVersionActive()) {
                     newFeature = "the command '" + spec.fullName() + "'";
                 }
                 scripts |= spec.categories().contains("scripting");
@@ -358,7 +259,7 @@ public final class CommandRunner {
         Request request = new Request(
                 steps, mayBlock, wokenBy, rules, watched, table.hints().thresholds());
         if (newFeature != null) {
-            return whenFourthVersionActive(newFeature).thenCompose(active -> submit(request, keys));
+            return versions.whenFourthVersionActive(newFeature).thenCompose(active -> submit(request, keys));
         }
         return feature == null ? submit(request, keys) : submitIfSupported(feature, request, keys);
     }

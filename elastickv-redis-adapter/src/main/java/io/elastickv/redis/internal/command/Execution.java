@@ -57,6 +57,9 @@ final class Execution {
      */
     private static final long MAX_UNCOMMITTED_BYTES = 3L * Limits.MAX_BATCH_BYTES;
 
+    /** The number of changed keys above which a commit starts only if most of the timeout is left. */
+    private static final int LARGE_COMMIT_KEYS = 25_000;
+
     /** The memory that a message needs until the commit, in addition to its channel and its contents. */
     private static final int MESSAGE_OVERHEAD_BYTES = 100;
 
@@ -157,9 +160,18 @@ final class Execution {
                 return Replies.NULL_ARRAY;
             }
         }
-        return transaction instanceof NodeInternals.InternalTransaction internal
+        Reply reply = transaction instanceof NodeInternals.InternalTransaction internal
                 ? internal.withBatchedReads(this::runPasses)
                 : runPasses();
+        // A commit that times out has an unknown outcome. A large commit takes up to twice as long as the commands.
+        if (keyspace.changeCount() > LARGE_COMMIT_KEYS
+                && timeLeft().compareTo(timeout.dividedBy(3).multipliedBy(2)) < 0
+                && keyspace.changedKeys().size() > LARGE_COMMIT_KEYS) {
+            discardPass();
+            return Reply.error("ERR too many keys to commit within the timeout of " + timeout.toMillis()
+                    + " ms: not applied; change fewer keys at a time, or raise the timeout");
+        }
+        return reply;
     }
 
     /** Runs the commands from the start. This method may be called again if the transaction's reads were wrong. */

@@ -61,7 +61,7 @@ final class HyperLogLogCommands {
                 .runs(in -> {
                     // For a client's own command, the node that has received the command has checked the version.
                     if (in.inScript() && !supported.getAsBoolean()) {
-                        throw CommandRunner.needsVersion(4, "the command '" + name + "'");
+                        throw VersionGate.needsVersion(VersionGate.FOURTH_VERSION, "the command '" + name + "'");
                     }
                     try {
                         return code.run(in);

@@ -3,8 +3,10 @@ package io.elastickv.redis.internal.command;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.Expiry;
 import io.elastickv.api.internal.collection.SetValue;
 import io.elastickv.api.internal.collection.Thresholds;
 import io.elastickv.redis.SharedNode;
@@ -107,6 +109,21 @@ class ExecutionTest {
         timeout = Duration.ofMillis(20);
         assertThat(run("", "add a; endless").toString()).contains("ran longer than the timeout of 20 ms");
         assertThat(SharedNode.node().store().get(key)).isEmpty();
+    }
+
+    @Test
+    void aLargeCommitDoesNotStartLateInTheTimeout() {
+        timeout = Duration.ofSeconds(1);
+        table.add("many", 1).flags("write").runs(in -> {
+            for (int i = 0; i < 30_000; i++) {
+                in.keyspace().putString(Bytes.utf8("late" + i), key, Expiry.never());
+            }
+            await().pollDelay(Duration.ZERO).until(() -> in.timeLeft().toMillis() < 600);
+            return Reply.integer(0);
+        });
+
+        assertThat(run("", "many").toString()).contains("too many keys to commit within the timeout of 1000 ms");
+        assertThat(SharedNode.node().store().get(Bytes.utf8("late0"))).isEmpty();
     }
 
     @Test
