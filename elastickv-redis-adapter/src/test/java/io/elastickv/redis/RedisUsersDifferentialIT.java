@@ -92,7 +92,9 @@ class RedisUsersDifferentialIT {
                         .toList()
                         .get(4)
                         .substring(1);
-                int more = Math.abs(Integer.parseInt(arity)) - (command.contains("|") ? 2 : 1);
+                // Without a source, Redis 7.0 does not check the permission for the destination of PFMERGE.
+                int least = command.equals("pfmerge") ? 3 : Math.abs(Integer.parseInt(arity));
+                int more = least - (command.contains("|") ? 2 : 1);
                 String words = " " + command.replace('|', ' ');
                 List<String> lines = new ArrayList<>();
                 users.keySet().forEach(user -> lines.add("ACL DRYRUN " + user + words + " a".repeat(more)));
