@@ -53,6 +53,7 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin, CollectionSa
                 .toList();
         inventory.setReachableNodes(reachable);
         services.messages.setReachableNodes(reachable);
+        services.eviction.setReachableNodes(reachable);
     }
 
     @Override

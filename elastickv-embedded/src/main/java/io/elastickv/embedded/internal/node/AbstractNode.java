@@ -15,11 +15,13 @@ import io.elastickv.api.NodeStatistics;
 import io.elastickv.api.PartitionedMap;
 import io.elastickv.api.Topic;
 import io.elastickv.api.Watch;
+import io.elastickv.api.internal.KeyEviction;
 import io.elastickv.api.internal.MessageBus;
 import io.elastickv.api.internal.NodeInternals;
 
 /** Implements the parts of {@link ElastickvNode} that do not depend on the replication engine. */
-public abstract class AbstractNode implements ElastickvNode, NodeInternals.Provider, MessageBus.Provider {
+public abstract class AbstractNode
+        implements ElastickvNode, NodeInternals.Provider, MessageBus.Provider, KeyEviction.Provider {
 
     /** Creates a node. */
     protected AbstractNode() {}
@@ -96,6 +98,11 @@ public abstract class AbstractNode implements ElastickvNode, NodeInternals.Provi
     @Override
     public NodeInternals internals() {
         return services().internals;
+    }
+
+    @Override
+    public KeyEviction eviction() {
+        return services().eviction;
     }
 
     @Override

@@ -32,6 +32,8 @@ import io.elastickv.embedded.internal.client.watch.ChangePolls;
 import io.elastickv.embedded.internal.client.watch.Decoder;
 import io.elastickv.embedded.internal.client.watch.KeyWatch;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.eviction.EvictionRounds;
+import io.elastickv.embedded.internal.eviction.NodeEviction;
 import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.node.base.Callbacks;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -67,6 +69,7 @@ public final class NodeServices {
     final ServiceContext context;
     final LocalStatistics statistics;
     final NodeMessages messages;
+    final NodeEviction eviction;
     private final Coordinators coordinators;
     private final Store store;
     private final BackupService backups;
@@ -125,6 +128,9 @@ public final class NodeServices {
                 this::memory,
                 polls::subscribers,
                 messages::subscribersByTopic);
+        store.fullNodes().askForMemoryWith(inventory::memoryOf);
+        this.eviction = new NodeEviction(self, store, context.rpc(), config.wallMillis());
+        context.threads().every(NodeEviction.ANNOUNCE_MILLIS, eviction::announce);
         this.statistics = new LocalStatistics(context, this::memory, executor, coordination.waits(), polls);
     }
 
@@ -182,11 +188,21 @@ public final class NodeServices {
 
     /**
      * Starts reporting the node's memory use. Also starts limiting the memory of the watch histories, which are the
-     * recent changes that the node's replicas keep for watches.
+     * recent changes that the node's replicas keep for watches, and evicting Redis keys.
      */
     public void limitHistories(MemoryGuard guard, LongSupplier wallMillis) {
         memory = guard;
         new HistoryKeeper(context, store, guard, wallMillis).begin();
+        EvictionRounds rounds = new EvictionRounds(
+                eviction,
+                store,
+                context.threads().readers(),
+                () -> context.shards().values().stream()
+                        .map(LocalShard::stateMachine)
+                        .toList(),
+                guard::bytesToEvict,
+                messages::keyspaceEvents);
+        context.threads().everyUnlessIdle(EvictionRounds.CHECK_MILLIS, rounds::check);
     }
 
     /**
