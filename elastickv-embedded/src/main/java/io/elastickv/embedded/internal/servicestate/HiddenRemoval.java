@@ -94,6 +94,9 @@ public final class HiddenRemoval {
             store.removeRange(slot, keys);
             store.endWrite(slot);
         }
+        if (space == HiddenKeys.VISIBLE) {
+            MarkedKeys.unmarkAll(store, slot);
+        }
         return live;
     }
 }

@@ -46,6 +46,9 @@ public final class ServiceState {
 
     /** Writes an entry like {@link ShardStore#put}, and records the change for watches. */
     public void put(int slot, byte[] key, byte[] value, long version, long expiresAtMillis) {
+        if (!MarkedKeys.beforePut(store, slot, key, version)) {
+            return;
+        }
         keyWaits.changed(slot, key);
         if (feeds.isEmpty()) {
             // Only a watch needs to know about the old entry, so a shard without watches does not read it.
@@ -75,6 +78,7 @@ public final class ServiceState {
     /** Removes an entry like {@link ShardStore#remove}, and records the change for watches. */
     public long remove(int slot, byte[] key) {
         byte[] previous = previousValue(slot, key);
+        MarkedKeys.unmark(store, slot, key);
         long old = store.remove(slot, key);
         if (old != ShardStore.ABSENT) {
             keyWaits.changed(slot, key);
