@@ -7,6 +7,7 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.Limits;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.internal.HiddenKeys;
+import io.elastickv.api.internal.KeyEviction;
 import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.resp.Reply;
@@ -108,6 +109,11 @@ public final class CommandRunner {
         return directStore;
     }
 
+    /** Returns the node's service that evicts keys. */
+    public KeyEviction eviction() {
+        return table.eviction();
+    }
+
     /** Returns whether collections, scripts, messages and the databases 1 to 15 are available. */
     public boolean supportsCollections() {
         return versions.supportsCollections();
@@ -184,12 +190,12 @@ public final class CommandRunner {
     }
 
     /**
-     * Runs pipelined calls in one request. If the request fails as a whole because of a limit, the calls run one after
-     * another, so that each call gets the reply that it would have got alone.
+     * Runs pipelined calls in one request. If the request fails as a whole because of a limit or a full node, the calls
+     * run one after another, so that each call gets the reply that it would have got alone.
      */
     void runAll(List<? extends Call> calls) {
         Futures.whenDone(runTogether(calls), (result, failure) -> {
-            if (failure != null && !(Failures.cause(failure) instanceof InvalidRequestException)) {
+            if (failure != null && !Failures.mayConcernOneCommand(failure)) {
                 calls.forEach(call -> call.fail(failure));
             } else if (result instanceof Reply.Array all) {
                 for (int i = 0; i < calls.size(); i++) {

@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.command;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.elastickv.api.internal.KeyEviction;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -19,6 +20,7 @@ public final class CommandTable {
     private Handler blockingHandler = Call::runAtLeader;
     private final Hints hints = new Hints();
     private @Nullable Messaging messaging;
+    private KeyEviction eviction = KeyEviction.UNAVAILABLE;
 
     /** Adds a command and returns its specification, which the caller fills in. */
     public CommandSpec add(String name, int arity) {
@@ -56,6 +58,14 @@ public final class CommandTable {
     @Nullable
     Messaging messaging() {
         return messaging;
+    }
+
+    void eviction(KeyEviction value) {
+        eviction = value;
+    }
+
+    KeyEviction eviction() {
+        return eviction;
     }
 
     /** Returns the tuning parameters that {@code CONFIG SET} changes. */

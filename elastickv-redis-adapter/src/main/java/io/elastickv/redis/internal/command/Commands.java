@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.command;
 
+import io.elastickv.api.internal.KeyEviction;
 import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.redis.internal.data.BitCommands;
 import io.elastickv.redis.internal.data.HashCommands;
@@ -18,6 +19,7 @@ public final class Commands {
     /** Returns a new command table whose handlers operate on {@code server}. */
     public static CommandTable table(Server server) {
         CommandTable table = new CommandTable();
+        table.eviction(KeyEviction.of(server.node()));
         new ConnectionCommands(server).define(table);
         new ClientCommands(server).define(table);
         new StringCommands(server.clock()).define(table);

@@ -8,6 +8,7 @@ import io.elastickv.api.Expiry;
 import io.elastickv.api.KeyInfo;
 import io.elastickv.api.Limits;
 import io.elastickv.api.Transaction;
+import io.elastickv.api.internal.EvictionMarks;
 import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.api.internal.collection.Keyspace;
@@ -115,10 +116,7 @@ final class Execution {
      */
     private long position = -1;
 
-    private boolean wrote;
-
-    /** Whether a command that can add data has changed something. A full node refuses such a request, as Redis does. */
-    private boolean grew;
+    private FullNodeRules fullNodeRules = new FullNodeRules();
 
     private long messages;
     private long messageBytes;
@@ -198,8 +196,7 @@ final class Execution {
         random = new SplittableRandom(seed);
         outbox = null;
         messageBytes = 0;
-        wrote = false;
-        grew = false;
+        fullNodeRules = new FullNodeRules();
         expiring.clear();
         absent.clear();
         stringsInMemory.clear();
@@ -209,9 +206,8 @@ final class Execution {
 
     /** Writes the changes and the messages of the commands to the transaction. */
     void commit() {
-        if (wrote && !grew) {
-            NodeInternals.allowOnFullNode(transaction);
-        }
+        fullNodeRules.applyTo(transaction);
+        EvictionMarks.markWrites(transaction, table.eviction().minMarkedBytes());
         keyspace.flush();
         if (outbox != null) {
             outbox.flush();
@@ -263,10 +259,7 @@ final class Execution {
         long changesBefore = changeCount();
         try {
             Reply reply = code.run(invocation);
-            if (spec.writes() && changeCount() != changesBefore) {
-                wrote = true;
-                grew |= spec.flags().contains("denyoom");
-            }
+            fullNodeRules.ran(spec, invocation.inScript(), changeCount() != changesBefore);
             if (uncommittedBytes() > MAX_UNCOMMITTED_BYTES) {
                 throw new Abort("ERR transaction too large: writes more than " + Limits.MAX_BATCH_BYTES
                         + " bytes: not applied; split the transaction");

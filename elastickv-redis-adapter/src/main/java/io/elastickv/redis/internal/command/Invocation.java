@@ -55,6 +55,9 @@ public final class Invocation extends Arguments {
         Bytes key = script != null && name.length == 0 ? EMPTY_KEY : Databases.storeKey(inDatabase, name);
         execution.removeIfExpired(key);
         execution.noteIfAbsent(key);
+        if (script != null) {
+            execution.table().eviction().touch(key); // The client's node knows only the keys that the script declares.
+        }
         return key;
     }
 
