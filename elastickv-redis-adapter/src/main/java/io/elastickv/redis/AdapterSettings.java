@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Limits;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.internal.ConfiguredPaths;
+import io.elastickv.api.internal.EvictionPolicy;
 import io.elastickv.api.internal.KeyspaceEvents;
 import io.elastickv.api.internal.Placeholders;
 import io.elastickv.api.internal.collection.HeapLimits;
@@ -65,6 +66,7 @@ final class AdapterSettings {
     private int maxPipeline = 512;
     private boolean orderAcrossKeys = true;
     private @Nullable KeyspaceEvents keyspaceEvents;
+    private @Nullable EvictionPolicy evictionPolicy;
     private long maxUnreadBytes = Math.min(
             ReplyMemory.HEAP.maxBytes(), Math.max(32 * MIB, Runtime.getRuntime().maxMemory() / 16));
     private InstantSource clock = InstantSource.system();
@@ -156,6 +158,20 @@ final class AdapterSettings {
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("notifyKeyspaceEvents = " + value + ": " + e.getMessage(), e);
         }
+    }
+
+    void maxmemoryPolicy(String value) {
+        try {
+            evictionPolicy = EvictionPolicy.parse(Objects.requireNonNull(value, "maxmemoryPolicy"));
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("maxmemoryPolicy = " + value + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** Returns the eviction policy to select, or null to leave the cluster's policy unchanged. */
+    @Nullable
+    EvictionPolicy evictionPolicy() {
+        return evictionPolicy;
     }
 
     void aclFile(Path value) {

@@ -1,6 +1,8 @@
 package io.elastickv.redis;
 
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.internal.EvictionPolicy;
+import io.elastickv.api.internal.KeyEviction;
 import io.elastickv.api.internal.KeyspaceEvents;
 import io.elastickv.api.internal.MessageBus;
 import io.elastickv.redis.internal.server.RedisServer;
@@ -377,6 +379,22 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /**
+         * Selects the keys that the nodes delete when memory runs low, like Redis's setting {@code maxmemory-policy}.
+         * Only keys of Redis clients are evicted, never the data of the Java API. The setting applies to the whole
+         * cluster, and starting this adapter replaces the cluster's previous value. By default, the adapter leaves the
+         * value unchanged. A new cluster evicts nothing.
+         *
+         * @param value {@code noeviction}, {@code allkeys-lru}, {@code volatile-lru}, {@code volatile-ttl},
+         *     {@code allkeys-random} or {@code volatile-random}
+         * @return this builder
+         * @throws IllegalArgumentException if the policy is unknown or not supported
+         */
+        public Builder maxmemoryPolicy(String value) {
+            settings.maxmemoryPolicy(value);
+            return this;
+        }
+
+        /**
          * Binds the port and starts serving clients.
          *
          * @return the running adapter, which the caller must close
@@ -386,7 +404,13 @@ public final class RedisAdapter implements AutoCloseable {
          *     enabled
          */
         public RedisAdapter start() {
-            RedisAdapter adapter = new RedisAdapter(new RedisServer(node, settings.toConfig()));
+            RedisServer.Config config = settings.toConfig();
+            EvictionPolicy policy = settings.evictionPolicy();
+            if (policy != null) {
+                // The policy must apply to the first client's writes, because only marked keys are evicted.
+                KeyEviction.of(node).configure(policy);
+            }
+            RedisAdapter adapter = new RedisAdapter(new RedisServer(node, config));
             KeyspaceEvents events = settings.keyspaceEvents();
             if (events != null) {
                 MessageBus.find(node).ifPresent(bus -> bus.configureKeyspaceEvents(events));

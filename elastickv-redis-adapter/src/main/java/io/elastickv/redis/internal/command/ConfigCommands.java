@@ -2,6 +2,8 @@ package io.elastickv.redis.internal.command;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.elastickv.api.internal.EvictionPolicy;
+import io.elastickv.api.internal.KeyEviction;
 import io.elastickv.api.internal.KeyspaceEvents;
 import io.elastickv.api.internal.MessageBus;
 import io.elastickv.redis.internal.acl.User;
@@ -15,13 +17,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code CONFIG}, which reports the adapter's settings as Redis parameters. {@code CONFIG SET} can change
- * {@code notify-keyspace-events} for the whole cluster, and the parameters in {@link Hints} for this adapter only. For
- * any other parameter, {@code CONFIG SET} succeeds only if the new value equals the current value.
+ * {@code notify-keyspace-events} and {@code maxmemory-policy} for the whole cluster, and the parameters in
+ * {@link Hints} for this adapter only. For any other parameter, {@code CONFIG SET} succeeds only if the new value
+ * equals the current value.
  */
 final class ConfigCommands {
 
@@ -29,6 +33,7 @@ final class ConfigCommands {
     private static final String FLAGS = "admin noscript loading stale";
 
     private static final String EVENTS = "notify-keyspace-events";
+    private static final String POLICY = "maxmemory-policy";
 
     private final Hints hints;
     private final Server server;
@@ -108,7 +113,7 @@ final class ConfigCommands {
         map.put(
                 "maxmemory",
                 Long.toString(server.dataMemory().map(ServerInfo::maxMemory).orElse(0L)));
-        map.put("maxmemory-policy", "noeviction");
+        map.put(POLICY, KeyEviction.of(server.node()).policy().toString());
         map.put("min-replicas-max-lag", "10");
         map.put("min-replicas-to-write", "0");
         map.put(
@@ -189,7 +194,7 @@ final class ConfigCommands {
             }
             // Earlier releases reported no limit, and therefore accepted this value from setup scripts.
             boolean unchanged = now.equals(value) || (name.equals("maxmemory") && value.equals("0"));
-            if (!Hints.contains(name) && !name.equals(EVENTS) && !unchanged) {
+            if (!Hints.contains(name) && !name.equals(EVENTS) && !name.equals(POLICY) && !unchanged) {
                 throw failed(name, "can't set immutable config");
             }
             if (changes.put(name, value) != null) {
@@ -197,6 +202,7 @@ final class ConfigCommands {
             }
         }
         KeyspaceEvents events = eventsToStore(call, changes.get(EVENTS));
+        EvictionPolicy policy = parsePolicy(changes.get(POLICY));
         changes.keySet().removeIf(name -> !Hints.contains(name));
         changes.replaceAll((name, value) -> { // Validate all values before setting any.
             try {
@@ -206,11 +212,21 @@ final class ConfigCommands {
             }
         });
         changes.forEach(hints::set);
-        if (events == null) {
-            call.reply(Replies.OK);
-        } else {
+        CompletableFuture<?> done = policy == null
+                ? CompletableFuture.completedFuture(true)
+                : call.runner().eviction().change(policy);
+        if (events != null) {
             MessageBus bus = MessageBus.find(server.node()).orElseThrow();
-            call.reply(bus.storeKeyspaceEvents(events, server.timeout()).thenApply(done -> Replies.OK));
+            done = done.thenCompose(changed -> bus.storeKeyspaceEvents(events, server.timeout()));
+        }
+        call.reply(done.thenApply(stored -> Replies.OK));
+    }
+
+    private static @Nullable EvictionPolicy parsePolicy(@Nullable String value) {
+        try {
+            return value == null ? null : EvictionPolicy.parse(value);
+        } catch (IllegalArgumentException e) {
+            throw failed(POLICY, String.valueOf(e.getMessage()));
         }
     }
 

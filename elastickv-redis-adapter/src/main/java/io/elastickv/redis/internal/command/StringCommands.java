@@ -1,6 +1,8 @@
 package io.elastickv.redis.internal.command;
 
+import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.Condition;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Limits;
@@ -8,6 +10,7 @@ import io.elastickv.api.MultiGetResult;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.VersionedValue;
+import io.elastickv.api.WriteResult;
 import io.elastickv.api.internal.collection.Head;
 import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.api.internal.collection.ValueType;
@@ -28,6 +31,8 @@ import java.util.function.Function;
 
 /** Implements the commands that read or write whole values, such as {@code GET}, {@code SET} and {@code MSET}. */
 final class StringCommands {
+
+    private static final PutOptions IF_ABSENT = PutOptions.defaults().when(Condition.absent());
 
     private final InstantSource clock;
 
@@ -70,7 +75,7 @@ final class StringCommands {
                 .doc("Writes a key if it does not exist.", "key value")
                 .runs(in -> Reply.integer(setAll(in, "setnx", true)))
                 .shortcut(call ->
-                        call.reply(call.store().putIfAbsent(call.key(1), value(call, 2)), done -> Reply.integer(done)));
+                        call.reply(put(call, call.store(), 2, IF_ABSENT), result -> Reply.integer(result.applied())));
         string(table, "setex", 4, "write denyoom", "write string", "OW update")
                 .since("2.0.0")
                 .doc("Writes a key that expires after some seconds.", "key seconds value")
@@ -119,9 +124,11 @@ final class StringCommands {
         return keyFlags.isEmpty() ? spec : spec.key(1, 0, 1, keyFlags);
     }
 
-    /** Returns an argument as the new value of the key in the first argument. */
-    private static Bytes value(Call call, int index) {
-        return Strings.stored(call.key(1), call.raw(index));
+    /** Writes an argument as the new value of the key in the first argument. */
+    private static CompletableFuture<WriteResult> put(
+            Call call, AsyncKeyValueStore store, int index, PutOptions options) {
+        Bytes key = call.key(1);
+        return EvictableKeys.put(call.runner().eviction(), store, key, Strings.stored(key, call.raw(index)), options);
     }
 
     /** A value for which there is no room is dropped at once, and is read again when the clients have read replies. */
@@ -193,7 +200,7 @@ final class StringCommands {
 
     private void setDirectly(Call call) {
         if (call.size() == 3) {
-            call.reply(call.runner().directStore().put(call.key(1), value(call, 2)), version -> Replies.OK);
+            call.reply(put(call, call.runner().directStore(), 2, PutOptions.defaults()), result -> Replies.OK);
             return;
         }
         SetOptions options = SetOptions.ofSet(call);
@@ -202,9 +209,7 @@ final class StringCommands {
             return;
         }
         PutOptions put = options.put(options.expiry(call, "set", clock));
-        call.reply(
-                call.store().put(call.key(1), value(call, 2), put),
-                result -> result.applied() ? Replies.OK : Replies.NULL);
+        call.reply(put(call, call.store(), 2, put), result -> result.applied() ? Replies.OK : Replies.NULL);
     }
 
     private Reply setWithExpiry(Invocation in, boolean seconds, String command) {
@@ -218,7 +223,7 @@ final class StringCommands {
     private void setWithExpiryDirectly(Call call, boolean seconds, String command) {
         Expiry expiry = SetOptions.expiry(call.integer(2), seconds, false, command, clock);
         PutOptions options = PutOptions.defaults().expiry(expiry);
-        call.reply(call.store().put(call.key(1), value(call, 3), options), result -> Replies.OK);
+        call.reply(put(call, call.store(), 3, options), result -> Replies.OK);
     }
 
     private static Reply getDel(Invocation in) {
@@ -354,8 +359,10 @@ final class StringCommands {
         Map<Bytes, Bytes> entries = new LinkedHashMap<>();
         int slot = KeySlot.of(call.raw(1));
         for (int i = 1; i < call.size(); i += 2) {
-            if (KeySlot.of(call.raw(i)) != slot) {
-                call.runAtLeader(); // A plain write is atomic only within one slot.
+            // A plain write is atomic only within one slot, and does not mark its keys for eviction.
+            if (KeySlot.of(call.raw(i)) != slot
+                    || call.raw(i + 1).length >= call.runner().eviction().minMarkedBytes()) {
+                call.runAtLeader();
                 return;
             }
             Bytes key = call.key(i);

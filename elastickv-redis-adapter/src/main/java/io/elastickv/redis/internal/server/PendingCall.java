@@ -6,6 +6,7 @@ import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.ClientState;
 import io.elastickv.redis.internal.command.CommandRunner;
 import io.elastickv.redis.internal.command.CommandSpec;
+import io.elastickv.redis.internal.command.EvictableKeys;
 import io.elastickv.redis.internal.command.Handler;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
@@ -149,6 +150,9 @@ final class PendingCall extends Call {
 
     private void start() {
         started = true;
+        if (spec != null) {
+            EvictableKeys.touch(runner().eviction(), spec, keys);
+        }
         startNanos = System.nanoTime();
     }
 
