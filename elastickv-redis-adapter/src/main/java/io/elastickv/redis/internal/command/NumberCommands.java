@@ -69,6 +69,10 @@ final class NumberCommands {
     private static void addAll(List<? extends Call> calls, long delta) {
         int count = calls.size();
         Call first = calls.get(0);
+        if (first.runner().eviction().minMarkedBytes() == 0 && first.database() == 0) {
+            first.runner().runAll(calls); // A plain increment would not mark the key for eviction.
+            return;
+        }
         Futures.whenDone(first.store().increment(first.key(1), delta * count), (sum, failure) -> {
             if (failure == null) {
                 for (int i = 0; i < count; i++) {

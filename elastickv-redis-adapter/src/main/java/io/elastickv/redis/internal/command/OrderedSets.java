@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.internal.EvictionMarks;
 import io.elastickv.redis.internal.resp.Replies;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +44,9 @@ final class OrderedSets implements SharedRounds.Operation<OrderedSets.Run, Boole
 
     @Override
     public CompletableFuture<Boolean> start(List<Run> runs) {
+        int minMarkedBytes = runs.get(0).calls.get(0).runner().eviction().minMarkedBytes();
         return store.transact(transaction -> {
+            EvictionMarks.markWrites(transaction, minMarkedBytes);
             for (Run run : runs) {
                 for (int i = 0; i < run.keys.size(); i++) {
                     transaction.put(run.keys.get(i), run.values.get(i));
