@@ -184,7 +184,7 @@ final class ServerInfo {
             field(text, "used_memory_dataset", data.storedBytes());
             size(text, "maxmemory", maxMemory(data));
         }
-        field(text, "maxmemory_policy", "noeviction");
+        field(text, "maxmemory_policy", server.runner().eviction().policy());
         field(text, "mem_allocator", "jvm");
     }
 
@@ -222,6 +222,7 @@ final class ServerInfo {
         field(text, "total_net_input_bytes", statistics.bytesIn.sum());
         field(text, "total_net_output_bytes", statistics.bytesOut.sum());
         field(text, "rejected_connections", statistics.rejectedConnections.sum());
+        field(text, "evicted_keys", server.runner().eviction().evictedKeys());
         field(text, "evicted_clients", statistics.evictedClients.sum());
         field(text, "keyspace_hits", statistics.hits.sum());
         field(text, "keyspace_misses", statistics.misses.sum());
