@@ -27,6 +27,36 @@ final class MemoryGuardTest {
     }
 
     @Test
+    void evictionEndsAlthoughTheProcessDoesNotShrink() {
+        stored = 500;
+        used = 650;
+        guard.poll();
+        assertThat(guard.bytesToEvict()).isZero();
+
+        stored = 650;
+        used = 800;
+        while (!guard.poll() && guard.bytesToEvict() > 0) {
+            stored -= guard.bytesToEvict();
+        }
+        assertThat(stored).isBetween(580L, 595L);
+    }
+
+    @Test
+    void evictionMakesAFullNodeAcceptWritesAgain() {
+        stored = 600;
+        used = 900;
+        guard.poll();
+        assertThat(guard.isFull()).isTrue();
+
+        while (guard.bytesToEvict() > 0) {
+            stored -= guard.bytesToEvict();
+            guard.poll();
+        }
+        assertThat(guard.isFull()).isFalse();
+        assertThat(stored).isBetween(500L, 510L);
+    }
+
+    @Test
     void deletedDataMakesRoomAlthoughTheProcessDoesNotShrink() {
         assertThat(isFullWith(490, 840)).isFalse();
         assertThat(isFullWith(500, 850)).isTrue();
