@@ -55,7 +55,7 @@ final class EventSetting {
     /** Stores a new setting and announces it. */
     CompletableFuture<Boolean> write(Store caller, KeyspaceEvents events) {
         return ThirdVersion.await(caller)
-                .thenCompose(active -> caller.async().put(key(), Bytes.utf8(events.toString())))
+                .thenCompose(active -> caller.evenIfFull().async().put(key(), Bytes.utf8(events.toString())))
                 .thenCompose(written -> adopt(new PeerRequest.Setting(written, events.toString())))
                 .thenCompose(announced -> requestExpirations(caller));
     }
