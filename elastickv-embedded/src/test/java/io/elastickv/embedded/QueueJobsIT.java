@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.DistributedQueue.Counts;
@@ -14,6 +15,7 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.QueueMessage;
 import io.elastickv.api.Transaction;
+import io.elastickv.api.Watch;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.NodeInternals;
 import java.time.Duration;
@@ -224,6 +226,21 @@ final class QueueJobsIT extends ServicesFixture {
         }
         assertThat(queue.deadLetters(1).get(0).deadLetterReason())
                 .contains("java.lang.IllegalStateException: no such customer");
+    }
+
+    @Test
+    void aWatchOnAllKeysDoesNotSeeTheEntriesOfAClearedQueue() {
+        queue.enqueue("a");
+        Watch<Bytes, Bytes> all = node.watchPrefix(Bytes.empty());
+        List<Bytes> seen = new CopyOnWriteArrayList<>();
+        // The marker is in the queue's slot, so its change follows those of the queue.
+        Bytes marker = b("{jobs}marker");
+        try (Watch.Registration ignored = all.from(all.now()).listen(change -> seen.add(change.key()))) {
+            queue.clear();
+            node.store().put(marker, b("v"));
+            await().atMost(PATIENCE).until(() -> seen.contains(marker));
+        }
+        assertThat(seen).containsExactly(marker);
     }
 
     @Test

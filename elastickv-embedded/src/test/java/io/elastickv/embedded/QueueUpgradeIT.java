@@ -64,7 +64,12 @@ final class QueueUpgradeIT {
                     .isEqualTo(1 + (5 + DELAYED) + (2 + DELAYED));
             Path backup = directory.resolve("backup");
             cluster.node(0).backups().exportTo(backup, PATIENCE);
+            List<CompletableFuture<?>> early = List.of(
+                    before.cancelAsync(ids.get(2)), before.withMaxSize(9_999).enqueueAsync("early"));
             long issuedAfterTheBackup = before.enqueue("lost");
+            assertThat(early)
+                    .as("new operations wait without delaying the others")
+                    .noneMatch(CompletableFuture::isDone);
             cluster.node(0).backups().importFrom(backup, ImportMode.OVER_EXISTING, PATIENCE);
 
             cluster.stop(0);

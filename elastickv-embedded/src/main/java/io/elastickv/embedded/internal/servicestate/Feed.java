@@ -1,11 +1,13 @@
 package io.elastickv.embedded.internal.servicestate;
 
+import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.ChangePosition;
 import io.elastickv.embedded.internal.command.CursorRange;
 import io.elastickv.embedded.internal.command.KeySelector;
 import io.elastickv.embedded.internal.command.SlotAnswer.Changes;
 import io.elastickv.embedded.internal.command.SlotQuery;
+import io.elastickv.embedded.internal.common.ReservedKeys;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -161,12 +163,27 @@ final class Feed {
                         new CursorRange(slot, Math.min(range.last(), history.lastSlot), from),
                         head,
                         query.large() ? left : Math.min(left, PART_BYTES));
-                parts.add(part);
+                parts.add(withoutHiddenKeys(part));
                 left -= ByteWriter.sizeOf(part);
                 news |= !part.next().position().equals(range.position());
                 slot = history.lastSlot + 1;
             }
         }
         return new Changes(news ? Changes.Status.NEWS : Changes.Status.NOTHING_NEW, parts);
+    }
+
+    /**
+     * A range delete, such as clearing a queue, records its hidden keys even for a watch on all ordinary keys. The
+     * recorded changes are replicated state that all releases must compute alike, so they are filtered when read.
+     */
+    private Changes.Part withoutHiddenKeys(Changes.Part part) {
+        if (keys.bytes().length >= ReservedKeys.SYSTEM_PREFIX_BYTES) {
+            return part;
+        }
+        return new Changes.Part(
+                part.changes().stream()
+                        .filter(change -> !HiddenKeys.isHidden(change.key()))
+                        .toList(),
+                part.next());
     }
 }

@@ -119,6 +119,19 @@ class QueueFormatTest {
     }
 
     @Test
+    void anImportRecognizesTheEntriesThatNeedTheFourthVersion() {
+        QueueKeys keys = new QueueKeys("q");
+        assertThat(List.of(
+                        QueueBackups.needsFourthVersion(
+                                keys.head, QueueHead.create(-1, false).encode()),
+                        QueueBackups.needsFourthVersion(keys.timer(DETAILED_TIMER), DETAILED_TIMER.encode()),
+                        QueueBackups.needsFourthVersion(
+                                keys.head, QueueHead.create(1, true).encode()),
+                        QueueBackups.needsFourthVersion(keys.timer(TIMER), TIMER.encode())))
+                .containsExactly(true, true, false, false);
+    }
+
+    @Test
     void aThousandImportsInARowKeepTheIdsFarApart() {
         Random random = new Random(1);
         QueueHead head = QueueHead.create(-1, false);
