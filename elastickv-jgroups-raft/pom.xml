@@ -183,6 +183,7 @@
                                 <include>io/elastickv/embedded/EvictionOrderIT.java</include>
                                 <include>io/elastickv/embedded/ExecutorLimitsIT.java</include>
                                 <include>io/elastickv/embedded/FaultsIT.java</include>
+                                <include>io/elastickv/embedded/FullNodeRemovalIT.java</include>
                                 <include>io/elastickv/embedded/HeapRangesIT.java</include>
                                 <include>io/elastickv/embedded/HeapStoreIT.java</include>
                                 <include>io/elastickv/embedded/LinearizabilityIT.java</include>
