@@ -595,6 +595,7 @@
                         <parameter>
                             <excludes>
                                 <exclude>io.elastickv.*.internal</exclude>
+                                <exclude>org.jgroups</exclude>
                             </excludes>
                             <onlyModified>true</onlyModified>
                             <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
@@ -914,6 +915,38 @@
                                     <oldVersion>
                                         <file>
                                             <path>${project.basedir}/src/test/released/api-385b628a.jar</path>
+                                        </file>
+                                    </oldVersion>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+        <profile>
+            <id>compatibility-d1ad5c86</id>
+            <activation>
+                <file>
+                    <exists>src/test/released/api-d1ad5c86.jar</exists>
+                </file>
+            </activation>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>com.github.siom79.japicmp</groupId>
+                        <artifactId>japicmp-maven-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <id>d1ad5c86</id>
+                                <phase>verify</phase>
+                                <goals>
+                                    <goal>cmp</goal>
+                                </goals>
+                                <configuration>
+                                    <oldVersion>
+                                        <file>
+                                            <path>${project.basedir}/src/test/released/api-d1ad5c86.jar</path>
                                         </file>
                                     </oldVersion>
                                 </configuration>
