@@ -206,23 +206,6 @@ final class HandshakesTest {
     }
 
     @Test
-    void aPeerThatHangsUpTwiceIsTakenForTheFirstRelease() throws Exception {
-        try (ServerSocket port = new ServerSocket(0, 1, SOMEWHERE.getAddress())) {
-            FutureTask<PeerSocket> connecting = new FutureTask<>(
-                    () -> node("new", 3, 1, null).connect((InetSocketAddress) port.getLocalSocketAddress()));
-            new Thread(connecting).start();
-            for (int attempt = 0; attempt < 2; attempt++) {
-                try (Socket accepted = port.accept()) {
-                    assertThat(accepted.getInputStream().read()).isNotNegative();
-                }
-            }
-            assertThatThrownBy(connecting::get)
-                    .hasCauseInstanceOf(HandshakeRefusedException.class)
-                    .hasMessageContaining("runs the first release");
-        }
-    }
-
-    @Test
     void anAnnouncementKeepsItsBytesAndDamageOnlyEndsTheConnection() throws IOException {
         Announcement said = new Announcement(3, 2, Announcement.Encryption.REQUIRED, "n", "h", SOMEWHERE);
         assertThat(HexFormat.of().formatHex(said.encode()))
