@@ -20,9 +20,9 @@ import org.slf4j.LoggerFactory;
  * the codec switches to Jackson 3. Deciding during serialization also covers classes that are known only at run time,
  * such as subtypes.
  *
- * <p>The previous release of Elastickv ignored Jackson 3 annotations. In this class, the <em>legacy form</em> is the
- * JSON that results from ignoring those annotations. Values that were stored in the legacy form remain readable. Keys
- * are still written in the legacy form, because existing entries would otherwise not be found.
+ * <p>The second release of Elastickv ignored Jackson 3 annotations. In this class, the <em>legacy form</em> is the JSON
+ * that results from ignoring those annotations. Values that were stored in the legacy form remain readable. Keys are
+ * still written in the legacy form, because existing entries would otherwise not be found.
  */
 final class DefaultJsonCodec<T> implements Codec<T> {
     private static final Logger LOG = LoggerFactory.getLogger(DefaultJsonCodec.class);
@@ -65,7 +65,7 @@ final class DefaultJsonCodec<T> implements Codec<T> {
     /**
      * Returns a key codec that applies all annotations, including those of Jackson 3.
      *
-     * <p>Do not use this codec for keys that the previous release of Elastickv may have stored. That release ignored
+     * <p>Do not use this codec for keys that the second release of Elastickv may have stored. That release ignored
      * Jackson 3 annotations. This codec may produce different bytes for the same key, and would then not find the
      * stored entry.
      */
@@ -86,7 +86,7 @@ final class DefaultJsonCodec<T> implements Codec<T> {
     }
 
     /**
-     * Encodes a value without its Jackson 3 annotations, as the previous release did. This method is the fallback after
+     * Encodes a value without its Jackson 3 annotations, as the second release did. This method is the fallback after
      * encoding with the annotations has failed. The original failure is rethrown in two cases:
      *
      * <ul>
@@ -139,7 +139,7 @@ final class DefaultJsonCodec<T> implements Codec<T> {
     }
 
     /**
-     * Encodes a key without applying its Jackson 3 annotations, as the previous release did.
+     * Encodes a key without applying its Jackson 3 annotations, as the second release did.
      *
      * <p>A sensitive field of the key is stored in clear, even if a Jackson 3 annotation says to mask the field.
      * Masking would change the key's bytes, so existing entries would no longer be found. Masking could also give two
@@ -153,8 +153,8 @@ final class DefaultJsonCodec<T> implements Codec<T> {
         try {
             stored = legacy.encodeKey(key);
         } catch (IllegalArgumentException e) {
-            // The key could not be encoded in the previous release's format, so fall back to the current format, which
-            // applies the Jackson annotations. The fallback makes no existing entry unreachable. The previous release
+            // The key could not be encoded in the second release's format, so fall back to the current format, which
+            // applies the Jackson annotations. The fallback makes no existing entry unreachable. The second release
             // would have failed on this key too, and so never stored it.
             return withMatchingVersion(codec -> codec.encodeKey(key));
         }
@@ -170,7 +170,8 @@ final class DefaultJsonCodec<T> implements Codec<T> {
     @Override
     public T decode(Bytes bytes) {
         try {
-            return withMatchingVersion(codec -> isJackson2(codec) ? codec.decode(bytes) : decodeEitherForm(bytes));
+            return withMatchingVersion(
+                    codec -> isJackson2(codec) ? codec.decode(bytes) : new StoredForms<>(codec, legacy).decode(bytes));
         } catch (RuntimeException e) {
             WrongJacksonException wrong = WrongJacksonException.in(e);
             if (wrong != null ? jackson2 == null : jackson3 == null) {
@@ -185,11 +186,6 @@ final class DefaultJsonCodec<T> implements Codec<T> {
                 throw e;
             }
         }
-    }
-
-    @SuppressWarnings("unchecked") // Jackson reads an object of the codec's type.
-    private T decodeEitherForm(Bytes bytes) {
-        return (T) requireNonNull(Jackson3Adapter.readEitherForm(type, bytes.toByteArray()), JsonCodec.STORED_NULL);
     }
 
     @Override

@@ -31,7 +31,7 @@ final class Jackson2Adapter implements JacksonAdapter {
     /** The default Jackson 2 mapper. This mapper throws an exception for a class that was written for Jackson 3. */
     static final JsonClasses DEFAULT = checking(false);
 
-    /** The settings of the previous release, which ignored the annotations of Jackson 3. */
+    /** The settings of the second release, which ignored the annotations of Jackson 3. */
     static final JsonClasses LEGACY =
             new JsonClasses(new Jackson2Adapter(JsonCodecs.mapperBuilder().build()), true);
 
@@ -43,8 +43,8 @@ final class Jackson2Adapter implements JacksonAdapter {
 
     /**
      * Returns a Jackson 2 mapper that tolerates classes with Jackson 3 annotations by ignoring those annotations, as
-     * the previous release did. The mapper still rejects a class with Jackson 3's {@code @JsonSerialize}. That
-     * annotation may be there to mask a secret, and ignoring it would store the secret in clear.
+     * the second release did. The mapper still rejects a class with Jackson 3's {@code @JsonSerialize}. That annotation
+     * may be there to mask a secret, and ignoring it would store the secret in clear.
      */
     static JsonClasses refusingOnlyMasks() {
         return RefusingOnlyMasks.INSTANCE;

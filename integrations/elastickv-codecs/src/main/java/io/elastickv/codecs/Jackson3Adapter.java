@@ -7,24 +7,21 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 import tools.jackson.core.exc.StreamConstraintsException;
 import tools.jackson.databind.BeanDescription;
-import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.SerializationConfig;
-import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.annotation.JsonDeserialize;
 import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.cfg.MapperConfig;
-import tools.jackson.databind.deser.DeserializationProblemHandler;
 import tools.jackson.databind.exc.InvalidDefinitionException;
 import tools.jackson.databind.introspect.Annotated;
 import tools.jackson.databind.introspect.AnnotatedClass;
@@ -40,8 +37,8 @@ final class Jackson3Adapter implements JacksonAdapter {
     static final JsonClasses DEFAULT = new JsonClasses(CHECKING, true);
 
     /**
-     * A Jackson 3 mapper that ignores Jackson 3 annotations. The mapper imitates the previous release of Elastickv,
-     * which used Jackson 2 and therefore did not apply these annotations.
+     * A Jackson 3 mapper that ignores Jackson 3 annotations. The mapper imitates the second release of Elastickv, which
+     * used Jackson 2 and therefore did not apply these annotations.
      */
     static final JsonClasses LEGACY = new JsonClasses(IGNORING, true);
 
@@ -54,34 +51,22 @@ final class Jackson3Adapter implements JacksonAdapter {
     private static Jackson3Adapter withDefaults(JacksonAnnotationIntrospector annotations) {
         return new Jackson3Adapter(Jackson3Codecs.mapperBuilder()
                 .annotationIntrospector(annotations)
-                .addHandler(new UnknownPropertyCounter())
                 .build());
     }
 
-    /**
-     * Reads JSON without knowing whether Jackson 3 annotations were applied when the JSON was written. This method
-     * tries both interpretations, and chooses the interpretation that recognizes more property names. In a tie, the
-     * annotations are applied.
-     */
-    static @Nullable Object readEitherForm(Type type, byte[] json) {
-        AtomicInteger unknown = new AtomicInteger();
-        Object value = CHECKING.readCounting(type, json, unknown);
-        if (unknown.get() == 0) {
-            return value;
+    /** Returns the scalars of a JSON text by their paths. Strings start with a quotation mark. */
+    static Map<String, String> leaves(byte[] json) {
+        Map<String, String> leaves = new HashMap<>();
+        try (JsonParser parser = IGNORING.mapper.createParser(json)) {
+            for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+                if (token.isScalarValue()) {
+                    leaves.put(
+                            parser.streamReadContext().pathAsPointer().toString(),
+                            token == JsonToken.VALUE_STRING ? '"' + parser.getString() : parser.getString());
+                }
+            }
         }
-        try {
-            AtomicInteger unknownToLegacy = new AtomicInteger();
-            Object legacy = IGNORING.readCounting(type, json, unknownToLegacy);
-            return unknownToLegacy.get() < unknown.get() ? legacy : value;
-        } catch (JacksonException e) {
-            return value;
-        }
-    }
-
-    private @Nullable Object readCounting(Type type, byte[] json, AtomicInteger unknown) {
-        return mapper.readerFor(mapper.constructType(type))
-                .withAttribute(UnknownPropertyCounter.class, unknown)
-                .readValue(json);
+        return leaves;
     }
 
     @Override
@@ -210,21 +195,6 @@ final class Jackson3Adapter implements JacksonAdapter {
             return JacksonVersion.TWO.ignoredIn(owner).contains(kind.getSimpleName())
                     ? null
                     : super._findAnnotation(element, kind);
-        }
-    }
-
-    private static final class UnknownPropertyCounter extends DeserializationProblemHandler {
-        @Override
-        public boolean handleUnknownProperty(
-                DeserializationContext context,
-                JsonParser parser,
-                ValueDeserializer<?> deserializer,
-                Object bean,
-                String name) {
-            if (context.getAttribute(UnknownPropertyCounter.class) instanceof AtomicInteger count) {
-                count.incrementAndGet();
-            }
-            return false;
         }
     }
 }

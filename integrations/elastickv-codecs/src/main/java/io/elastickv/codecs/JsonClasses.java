@@ -15,6 +15,7 @@ import com.fasterxml.jackson.annotation.JsonView;
 import io.elastickv.codecs.JacksonAdapter.AnnotatedMember;
 import io.elastickv.codecs.JacksonAdapter.Annotations;
 import java.lang.annotation.Annotation;
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -67,12 +68,19 @@ final class JsonClasses {
      * @param exact whether the value must be preserved, rather than only its type
      * @param getter the getter that Jackson calls to read the field; present only if the getter's return type is the
      *     field's type
+     * @param accessor a method without parameters that has the field's name and type, such as {@code balance()}
      */
     record State(
             Field field,
             boolean property,
             boolean exact,
-            @Nullable Method getter) {}
+            @Nullable Method getter,
+            @Nullable Method accessor) {
+        /** Returns whether code outside the class has no direct way to see the field, as with a cache or a flag. */
+        boolean isInternal() {
+            return !property && accessor == null && Modifier.isPrivate(field.getModifiers());
+        }
+    }
 
     /**
      * The description of a class.
@@ -84,7 +92,7 @@ final class JsonClasses {
     private final JacksonAdapter jackson;
     private final boolean exact;
     private final Map<Class<?>, Shape> shapes = new ConcurrentHashMap<>();
-    private final Set<Class<?>> warned = ConcurrentHashMap.newKeySet();
+    private final Set<AnnotatedElement> warned = ConcurrentHashMap.newKeySet();
 
     /** @param exact false if the application configured the mapper, which may then change values on purpose */
     JsonClasses(JacksonAdapter jackson, boolean exact) {
@@ -108,6 +116,17 @@ final class JsonClasses {
     void warnOfIgnoredAnnotations(Class<?> type) {
         if (ownMapperIgnoresAnnotationsOf(type) && warned.add(type)) {
             LOG.warn("{}", WrongJacksonException.describe(jackson.version(), type));
+        }
+    }
+
+    /** Logs once for each field that the field's value is not stored. */
+    void warnOfLostField(Field field) {
+        if (warned.add(field)) {
+            LOG.warn(
+                    "The private field {} of {} is not stored as JSON, and has another value after a read. Add a getter"
+                            + " or @JsonProperty to store the field, or mark the field transient.",
+                    field.getName(),
+                    field.getDeclaringClass().getName());
         }
     }
 
@@ -178,9 +197,25 @@ final class JsonClasses {
                     && getter.getGenericReturnType().equals(field.getGenericType())
                     && getter.trySetAccessible();
             states.add(new State(
-                    field, properties.contains(name), exactClass && !adjusted.contains(name), usable ? getter : null));
+                    field,
+                    properties.contains(name),
+                    exactClass && !adjusted.contains(name),
+                    usable ? getter : null,
+                    accessorOf(field)));
         }
         return new Shape(List.copyOf(states), false, overridesEquals(type));
+    }
+
+    private static @Nullable Method accessorOf(Field field) {
+        return Stream.of(field.getDeclaringClass().getDeclaredMethods())
+                .filter(method -> method.getParameterCount() == 0
+                        && method.getReturnType() == field.getType()
+                        && !Modifier.isPrivate(method.getModifiers())
+                        && !Modifier.isStatic(method.getModifiers())
+                        && stem(method.getName()).equals(stem(field.getName()))
+                        && method.trySetAccessible())
+                .findFirst()
+                .orElse(null);
     }
 
     private static List<Field> instanceFields(Class<?> type) {

@@ -14,8 +14,6 @@ import org.jspecify.annotations.Nullable;
  * objects that it cannot read back correctly.
  */
 final class JsonCodec<T> implements Codec<T> {
-    static final String STORED_NULL = "The stored JSON is null.";
-
     private final String typeName;
     private final Type type;
     private final JsonClasses classes;
@@ -69,7 +67,7 @@ final class JsonCodec<T> implements Codec<T> {
 
     @Override
     public T decode(Bytes bytes) {
-        return requireNonNull(read(bytes.toByteArray()), STORED_NULL);
+        return requireNonNull(read(bytes.toByteArray()), "The stored JSON is null.");
     }
 
     @Override

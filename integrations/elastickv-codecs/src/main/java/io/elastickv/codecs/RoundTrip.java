@@ -2,7 +2,7 @@ package io.elastickv.codecs;
 
 import io.elastickv.codecs.JsonClasses.Shape;
 import io.elastickv.codecs.JsonClasses.State;
-import java.lang.reflect.Method;
+import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.net.URL;
 import java.util.ArrayDeque;
@@ -16,6 +16,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,14 +36,16 @@ import org.jspecify.annotations.Nullable;
 final class RoundTrip {
     /**
      * An original object and the copy that was read back from JSON. If {@code exact} is true, the two objects must have
-     * the same values. If {@code exact} is false, only the types must match.
+     * the same values. If {@code exact} is false, only the types must match. If the objects were reached through a
+     * field that only its own class can see, {@code internal} is that field, and a difference causes only a warning.
      */
     private record Pair(
             @Nullable Object original,
             @Nullable Object copy,
             boolean exact,
             @Nullable Pair parent,
-            String step) {
+            String step,
+            @Nullable Field internal) {
         String path() {
             Deque<String> steps = new ArrayDeque<>();
             for (Pair pair = this; pair != null; pair = pair.parent) {
@@ -70,11 +73,13 @@ final class RoundTrip {
      */
     static Optional<String> difference(JsonClasses classes, Object original, Object copy) {
         RoundTrip comparison = new RoundTrip(classes);
-        comparison.pending.add(new Pair(original, copy, classes.isExact(), null, "value"));
+        comparison.pending.add(new Pair(original, copy, classes.isExact(), null, "value", null));
         while (!comparison.pending.isEmpty()) {
             Pair pair = comparison.pending.pop();
             String problem = comparison.compare(pair);
-            if (problem != null) {
+            if (problem != null && pair.internal != null) {
+                classes.warnOfLostField(pair.internal);
+            } else if (problem != null) {
                 return Optional.of(pair.path() + " " + problem);
             }
         }
@@ -156,9 +161,15 @@ final class RoundTrip {
         if (problem != null || classes.of(original.getClass()).states().isEmpty()) {
             return problem;
         }
-        return original.getClass() == copy.getClass()
-                ? compareFields(pair, original, copy, false)
-                : otherClass(original, copy);
+        if (original.getClass() == copy.getClass()) {
+            return compareFields(pair, original, copy, false);
+        }
+        List<State> states = classes.of(original.getClass()).states();
+        if (!states.stream().allMatch(State::isInternal)) {
+            return otherClass(original, copy);
+        }
+        states.forEach(state -> classes.warnOfLostField(state.field()));
+        return null;
     }
 
     private @Nullable String compareObjects(Pair pair, Object original, Object copy) {
@@ -187,12 +198,7 @@ final class RoundTrip {
             boolean exact = pair.exact && state.exact();
             if (state.property() || (exact && !onlyProperties)) {
                 try {
-                    Object copied = state.field().get(copy);
-                    Object value = visibleValue(state, original, copy, copied);
-                    if (!isSamePlainValue(value, copied)) {
-                        pending.push(new Pair(
-                                value, copied, exact, pair, "." + state.field().getName()));
-                    }
+                    compareField(pair, state, exact, original, copy);
                 } catch (ReflectiveOperationException e) {
                     throw new IllegalStateException("Cannot read " + state.field(), e);
                 }
@@ -201,51 +207,25 @@ final class RoundTrip {
         return null;
     }
 
-    /**
-     * Returns the value that a field of the deserialized copy is expected to have. This is normally the field's value
-     * in the original object.
-     *
-     * <p>An object that is read back from JSON can differ from the original without any loss, because Jackson writes
-     * what a getter returns, not what the field holds. This method therefore returns the result of the original's
-     * getter, instead of the field's value, in these two cases:
-     *
-     * <ul>
-     *   <li>The field is null, and the getter returns a default value.
-     *   <li>The field is a list, and the getter returns the same elements in another order.
-     * </ul>
-     *
-     * <p>Stricter rules apply if the object's class overrides {@code equals}. A list that a getter has reordered is
-     * never accepted. A getter's default value is accepted in place of null only if the object that was read back
-     * equals the original.
-     *
-     * <p>Whenever this method does not accept a getter's result, it returns the value of the original object's field.
-     * The caller then finds a different value in the object that was read back, and reports lost data.
-     */
-    private @Nullable Object visibleValue(State state, Object original, Object copy, @Nullable Object copied)
+    private void compareField(Pair pair, State state, boolean exact, Object original, Object copy)
             throws ReflectiveOperationException {
-        Object value = state.field().get(original);
-        Method getter = state.getter();
-        if (getter == null || copied == null || (value != null && !(value instanceof List))) {
-            return value;
+        Field field = state.field();
+        Object copied = FieldValues.ofCopy(state, original, copy);
+        Object value = FieldValues.expected(classes, state, original, copy, copied);
+        if (isSamePlainValue(value, copied)
+                || (isPlain(value) && isPlain(copied) && FieldValues.isEquivalent(field, original, copy))) {
+            return;
         }
-        boolean overridesEquals = classes.of(original.getClass()).overridesEquals();
-        if (value == null) {
-            return !overridesEquals || original.equals(copy) ? getter.invoke(original) : null;
+        if (value instanceof Set && copied instanceof List<?> list && isAnyCollection(field.getType())) {
+            copied = new LinkedHashSet<>(list);
         }
-        return !overridesEquals
-                        && value instanceof List<?> list
-                        && getter.invoke(original) instanceof List<?> shown
-                        && shown.size() == list.size()
-                        && isReordered(list, shown)
-                ? shown
-                : value;
+        Field internal = pair.internal != null || !state.isInternal() ? pair.internal : field;
+        pending.push(new Pair(value, copied, exact, pair, "." + field.getName(), internal));
     }
 
-    /** Returns whether two lists of the same size hold the same instances. */
-    private static boolean isReordered(List<?> list, List<?> other) {
-        Set<Object> elements = Collections.newSetFromMap(new IdentityHashMap<>());
-        elements.addAll(other);
-        return elements.containsAll(list);
+    /** Returns whether a declared type promises only the elements, so that a list may replace a set. */
+    private static boolean isAnyCollection(Class<?> type) {
+        return type == Collection.class || type == Iterable.class;
     }
 
     /**
@@ -323,7 +303,7 @@ final class RoundTrip {
 
     private void queue(Pair parent, String step, @Nullable Object original, @Nullable Object copy) {
         if (!isSamePlainValue(original, copy)) {
-            pending.push(new Pair(original, copy, parent.exact, parent, step));
+            pending.push(new Pair(original, copy, parent.exact, parent, step, parent.internal));
         }
     }
 
@@ -332,7 +312,11 @@ final class RoundTrip {
      * these types, and this check avoids queueing them for a full comparison.
      */
     private static boolean isSamePlainValue(@Nullable Object original, @Nullable Object copy) {
-        return (original instanceof String || original instanceof Number) && original.equals(copy);
+        return isPlain(original) && Objects.equals(original, copy);
+    }
+
+    private static boolean isPlain(@Nullable Object value) {
+        return value instanceof String || value instanceof Number;
     }
 
     private static boolean extendsJdkContainer(Object container) {
