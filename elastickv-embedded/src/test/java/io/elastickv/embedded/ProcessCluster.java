@@ -111,7 +111,7 @@ final class ProcessCluster implements AutoCloseable {
                 .address(machines.addressOfClient(), 0)
                 .storageless()
                 .seeds(seeds());
-        TestEngine.underTest().select(builder, memberNames());
+        ProcessNode.engine(settings).select(builder, memberNames());
         return builder;
     }
 

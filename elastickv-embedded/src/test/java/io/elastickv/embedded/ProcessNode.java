@@ -43,6 +43,8 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code crashes}, which enables the commands of {@link ProcessCrashes};
  *   <li>{@code functions}, which registers the functions that the workloads of {@link ServicesChaosIT} call;
  *   <li>{@code extension}, which names a class that implements {@link Extension};
+ *   <li>{@code work}, which names a {@link ServicesLoad.Work} that the process's {@link ServicesLoad} also runs;
+ *   <li>{@code engine}, which names a {@link TestEngine} to use instead of the one under test;
  *   <li>{@code members}, which names the founding members for the {@link TestEngine} under test.
  * </ul>
  *
@@ -89,7 +91,7 @@ public final class ProcessNode {
     }
 
     /** Runs the node. */
-    public static void main(String[] args) throws IOException, ReflectiveOperationException {
+    public static void main(String[] args) throws IOException {
         Map<String, String> settings = new HashMap<>();
         for (String arg : args) {
             int equals = arg.indexOf('=');
@@ -123,11 +125,7 @@ public final class ProcessNode {
                 TransactionFunctionWorkload.register(node);
             }
             if (settings.containsKey("extension")) {
-                Class.forName(settings.get("extension"))
-                        .asSubclass(Extension.class)
-                        .getDeclaredConstructor()
-                        .newInstance()
-                        .start(node, settings);
+                create(Extension.class, settings.get("extension")).start(node, settings);
             }
             ProcessNode process = new ProcessNode(node, settings, crashes);
             process.tellServing(beganNanos);
@@ -154,8 +152,7 @@ public final class ProcessNode {
             builder.seeds(settings.get("seeds").split(","));
         }
         if (settings.containsKey("members")) {
-            TestEngine.underTest()
-                    .select(builder, List.of(settings.get("members").split(",")));
+            engine(settings).select(builder, List.of(settings.get("members").split(",")));
         }
         Optional.ofNullable(settings.get("secret")).ifPresent(builder::sharedSecret);
         Optional.ofNullable(settings.get("memoryLimit")).map(Long::valueOf).ifPresent(builder::memoryLimit);
@@ -172,6 +169,25 @@ public final class ProcessNode {
                 .durability(Durability.valueOf(settings.getOrDefault("durability", "FSYNC")))
                 .electionTimeout(Duration.ofMillis(Long.parseLong(settings.getOrDefault("electionMillis", "1000"))))
                 .shards(Integer.parseInt(settings.getOrDefault("shards", "4")));
+    }
+
+    /** Returns the engine that the settings select. */
+    static TestEngine engine(Map<String, String> settings) {
+        return settings.containsKey("engine")
+                ? create(TestEngine.class, settings.get("engine"))
+                : TestEngine.underTest();
+    }
+
+    /** Creates an instance of a class that a setting names. */
+    static <T> T create(Class<T> type, String className) {
+        try {
+            return Class.forName(className)
+                    .asSubclass(type)
+                    .getDeclaredConstructor()
+                    .newInstance();
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalArgumentException("Cannot create " + className, e);
+        }
     }
 
     private static long millisSince(long nanos) {
@@ -303,7 +319,7 @@ public final class ProcessNode {
     private String services(String command) {
         try {
             if (command.equals("start")) {
-                services = ServicesLoad.start(node);
+                services = ServicesLoad.start(node, settings);
                 return Integer.toString(ServicesLoad.libraryVersion());
             }
             if (command.equals("progress")) {

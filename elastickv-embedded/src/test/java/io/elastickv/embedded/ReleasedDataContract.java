@@ -17,6 +17,7 @@ import java.lang.reflect.Constructor;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -31,14 +32,14 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that data written by the second release, commit 385b628a, opens completely in this version. A subclass writes
- * and checks the data of one module.
+ * Checks that data written by a released commit opens completely in this version. A subclass writes and checks the data
+ * of one module.
  *
- * <p>The data is in the resource {@code 385b628a.zip} in the subclass's package. The archive contains the directories
- * of a stopped cluster, the directories of a killed cluster, and a backup.
+ * <p>The data is in a zip resource in the subclass's package. The archive contains the directories of a stopped
+ * cluster, the directories of a killed cluster, and a backup.
  *
- * <p>To generate the archive, {@link #main} is run with the libraries of commit 385b628a. The code that writes the data
- * may therefore use only the API of that commit. See {@code docs/releasing.md}.
+ * <p>To generate the archive, {@link #main} is run with the libraries of the released commit. The code that writes the
+ * data may therefore use only the API of that commit. See {@code docs/releasing.md}.
  */
 @Timeout(240)
 public abstract class ReleasedDataContract {
@@ -53,6 +54,8 @@ public abstract class ReleasedDataContract {
 
     private static final String WRITTEN_AT = "writtenAtMillis";
 
+    private final String archive;
+    private final TestEngine engine;
     private final int subnet;
     private final int size;
     private final List<ElastickvNode> nodes = new ArrayList<>();
@@ -61,13 +64,21 @@ public abstract class ReleasedDataContract {
     @TempDir
     private Path directory;
 
+    /** Creates the tests for data that commit 385b628a wrote. */
+    protected ReleasedDataContract(int subnet, int size) {
+        this("385b628a.zip", TestEngine.BUILT_IN, subnet, size);
+    }
+
     /**
      * Creates the tests for one data set.
      *
+     * @param archive the name of the resource
      * @param subnet the nodes listen on {@code 127.42.subnet.*}; the addresses are part of the data
      * @param size the number of nodes
      */
-    protected ReleasedDataContract(int subnet, int size) {
+    protected ReleasedDataContract(String archive, TestEngine engine, int subnet, int size) {
+        this.archive = archive;
+        this.engine = engine;
         this.subnet = subnet;
         this.size = size;
     }
@@ -82,6 +93,14 @@ public abstract class ReleasedDataContract {
      * Checks the data. This method must not change the checked data, because the same check runs again after a restart.
      */
     protected abstract void check(ElastickvNode node, Properties notes, Source source) throws Exception;
+
+    /** Changes the data after the last check, as an application would after the upgrade. */
+    protected void keepUsing(ElastickvNode node, Properties notes) throws Exception {}
+
+    /** Returns the wall clock of the nodes. */
+    protected final InstantSource clock() {
+        return InstantSource.offset(InstantSource.system(), Duration.ofMillis(clockOffsetMillis));
+    }
 
     /**
      * Generates the data.
@@ -112,7 +131,7 @@ public abstract class ReleasedDataContract {
         awaitCurrentVersion(node);
         node.admin().setAutomation(Automation.OFF, PATIENCE);
         // A node saves its copy of the catalog every few seconds.
-        for (int i = 1; i <= size; i++) {
+        for (int i = 1; i <= size && engine == TestEngine.BUILT_IN; i++) {
             await().atMost(PATIENCE).until(cluster.resolve("n" + i + "/catalog").toFile()::exists);
         }
         Properties notes = new Properties();
@@ -129,7 +148,7 @@ public abstract class ReleasedDataContract {
 
     @BeforeEach
     final void unpack() throws IOException {
-        try (InputStream file = Objects.requireNonNull(getClass().getResourceAsStream("385b628a.zip"));
+        try (InputStream file = Objects.requireNonNull(getClass().getResourceAsStream(archive));
                 ZipInputStream zip = new ZipInputStream(file)) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
                 Path target = directory.resolve(entry.getName());
@@ -167,6 +186,7 @@ public abstract class ReleasedDataContract {
         awaitCurrentVersion(node);
         node.backups().importFrom(directory.resolve("backup"), ImportMode.INTO_EMPTY, PATIENCE);
         check(node, notes, Source.BACKUP);
+        keepUsing(node, notes);
     }
 
     private void openTwice(String cluster, Source source) throws Exception {
@@ -181,6 +201,7 @@ public abstract class ReleasedDataContract {
         ElastickvNode last = nodes.get(size - 1);
         check(last, notes, source);
         assertThat(last.store().get(Bytes.utf8("after the upgrade"))).isPresent();
+        keepUsing(last, notes);
     }
 
     /**
@@ -188,7 +209,7 @@ public abstract class ReleasedDataContract {
      * that were saved with the data. Leases and watch history expire, so with the real clock the outcome would depend
      * on the date of the test run.
      */
-    final Properties travelTo(String cluster, Duration later) throws IOException {
+    protected final Properties travelTo(String cluster, Duration later) throws IOException {
         Properties notes = new Properties();
         try (Reader in = Files.newBufferedReader(directory.resolve(cluster).resolve("notes.properties"))) {
             notes.load(in);
@@ -199,7 +220,7 @@ public abstract class ReleasedDataContract {
     }
 
     /** Starts the cluster "stopped" or "killed", and returns its first node. */
-    final ElastickvNode open(String cluster) {
+    protected final ElastickvNode open(String cluster) {
         start(directory.resolve(cluster));
         return nodes.get(0);
     }
@@ -210,8 +231,11 @@ public abstract class ReleasedDataContract {
                 .toList();
         long offsetMillis = clockOffsetMillis;
         for (int i = 1; i <= size; i++) {
-            nodes.add(Elastickv.builder()
-                    .name("n" + i)
+            Elastickv builder = Elastickv.builder();
+            engine.select(
+                    builder,
+                    IntStream.rangeClosed(1, size).mapToObj(n -> "n" + n).toList());
+            nodes.add(builder.name("n" + i)
                     .address(hosts.get(i - 1), 7801)
                     .seeds(hosts.stream().map(host -> host + ":7801").toList())
                     .shards(2)

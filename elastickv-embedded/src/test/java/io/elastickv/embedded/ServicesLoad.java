@@ -28,14 +28,16 @@ import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Uses plain operations, a map, a watch, locks, transactions and functions through one node, and records every failure.
  * Each iteration increments shared counters. In the end, each counter must equal the total number of iterations of all
  * loads.
  *
- * <p>This class also runs with the old library of commit 385b628a. In that case, the class uses only the API of that
- * commit.
+ * <p>This class also runs with the released libraries from commit 385b628a on, and uses only the API of the library
+ * that is loaded.
  */
 final class ServicesLoad implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -57,7 +59,19 @@ final class ServicesLoad implements AutoCloseable {
     private static final List<Bytes> ACCOUNTS =
             List.of(Bytes.utf8("{a}account"), Bytes.utf8("{b}account"), Bytes.utf8("{c}account"));
 
+    /** Further calls for each iteration, which another module provides. */
+    interface Work {
+        void start(ElastickvNode node, Consumer<String> failures);
+
+        /** Makes the calls of one iteration. The arguments together are unique in the cluster. */
+        void iterate(String load, long iteration);
+
+        /** Releases what {@link #start} has created. */
+        void stop();
+    }
+
     private final ElastickvNode node;
+    private final @Nullable Work work;
     private final KeyValueStore store;
     private final DistributedMap<String, Long> counters;
     private final DistributedMap<String, Long> progress;
@@ -70,8 +84,9 @@ final class ServicesLoad implements AutoCloseable {
     private final Thread thread = new Thread(this::run, "services-load");
     private volatile boolean stopping;
 
-    private ServicesLoad(ElastickvNode node) {
+    private ServicesLoad(ElastickvNode node, @Nullable Work work) {
         this.node = node;
+        this.work = work;
         this.store = node.store().withTimeout(TIMEOUT);
         this.counters = counters(node);
         this.progress = node.map("progress", Codecs.utf8(), NUMBERS).withTimeout(TIMEOUT);
@@ -87,8 +102,12 @@ final class ServicesLoad implements AutoCloseable {
     }
 
     /** Starts a load. Until the load is stopped, the caller must hold the {@link #heldLock}. */
-    static ServicesLoad start(ElastickvNode node) {
-        ServicesLoad load = new ServicesLoad(node);
+    static ServicesLoad start(ElastickvNode node, Map<String, String> settings) {
+        Work work = settings.containsKey("work") ? ProcessNode.create(Work.class, settings.get("work")) : null;
+        ServicesLoad load = new ServicesLoad(node, work);
+        if (work != null) {
+            work.start(node, load.failures::add);
+        }
         load.thread.setDaemon(true);
         load.thread.start();
         return load;
@@ -133,6 +152,11 @@ final class ServicesLoad implements AutoCloseable {
                 .isZero();
     }
 
+    /** Returns the number of function calls that ended with an unknown outcome. */
+    static long unknownCalls(ElastickvNode node) {
+        return node.store().withTimeout(TIMEOUT).increment(UNKNOWN_CALLS, 0);
+    }
+
     private static DistributedMap<String, Long> counters(ElastickvNode node) {
         return node.map("counters", Codecs.utf8(), NUMBERS).withTimeout(TIMEOUT);
     }
@@ -155,6 +179,9 @@ final class ServicesLoad implements AutoCloseable {
                         .isEmpty();
                 transferInTurn();
                 callFunction();
+                if (work != null) {
+                    work.iterate(id, completed.get());
+                }
                 progress.put(id, completed.get() + 1);
                 completed.incrementAndGet();
             }
@@ -206,7 +233,7 @@ final class ServicesLoad implements AutoCloseable {
                     .as("the number of calls that returned %d", result)
                     .isOne();
         } catch (OutcomeUnknownException e) {
-            // When a node of the released version is closed, that node abandons the function calls that are still
+            // When a node of commit 385b628a is closed, that node abandons the function calls that are still
             // running.
             assertThat(e).hasMessageContaining("the node is closed");
             store.increment(UNKNOWN_CALLS, 1);
@@ -282,5 +309,8 @@ final class ServicesLoad implements AutoCloseable {
     public void close() {
         stopping = true;
         watching.close();
+        if (work != null) {
+            work.stop();
+        }
     }
 }
