@@ -130,6 +130,21 @@ final class ReleaseUpgrade implements AutoCloseable {
         cluster.member(0).awaitServing();
     }
 
+    /** Checks that the upgraded cluster refuses a node of the release that starts with an empty directory. */
+    void assertClusterRefusesTheRelease() {
+        settings.put("patch", release);
+        ProcessMember old = cluster.launchToJoin(cluster.size());
+        settings.remove("patch");
+        try {
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(old.output())
+                            .contains("has activated " + ClusterVersion.describe(ClusterVersion.CURRENT)));
+        } finally {
+            old.kill();
+            old.awaitEnd();
+        }
+    }
+
     @Override
     public void close() {
         cluster.close();

@@ -58,16 +58,17 @@ record StoredForms<T>(JsonCodec<T> annotated, JsonCodec<T> legacy) {
             String again = annotatedOfValue.getOrDefault(path, "");
             if (!text.equals(legacyOfPlain.get(path))) {
                 votesForLegacy -= text.equals(again) ? 1 : 0;
-            } else if (text.equals(again) || text.equals(legacyOfValue.get(path))) {
-                continue;
-            } else if (!again.equals(repeated.getOrDefault(path, ""))) {
-                votesForLegacy--;
-            } else if (!text.equals(annotatedOfPlain.get(path))) {
-                votesForLegacy++;
-            } else if (isDropped(text, again) || !again.equals(afterSecondRead.getOrDefault(path, ""))) {
-                // Both forms have this leaf, and the deserializer changes it. A deserializer that trims or rounds a
-                // value should apply. One that drops the value, or changes it on every read, misreads the leaf.
-                votesForLegacy++;
+            } else if (!text.equals(again) && !text.equals(legacyOfValue.get(path))) {
+                // Only the legacy form reproduces the leaf. If both forms would write the leaf, the deserializer has
+                // changed it. A deserializer that trims or rounds a value should apply. A deserializer that drops the
+                // value, or changes the value on every read, has misread the leaf.
+                if (!again.equals(repeated.getOrDefault(path, ""))) {
+                    votesForLegacy--;
+                } else if (!text.equals(annotatedOfPlain.get(path))
+                        || isDropped(text, again)
+                        || !again.equals(afterSecondRead.getOrDefault(path, ""))) {
+                    votesForLegacy++;
+                }
             }
         }
         if (votesForLegacy != 0) {

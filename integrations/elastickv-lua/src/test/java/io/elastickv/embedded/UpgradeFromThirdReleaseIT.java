@@ -50,6 +50,7 @@ final class UpgradeFromThirdReleaseIT {
             long iterations = upgrade.run(() -> {});
             assertThat(ServicesLoad.unknownCalls(upgrade.cluster.client())).isZero();
             ThirdVersionWork.checkTotals(upgrade.cluster.client(), iterations);
+            upgrade.assertClusterRefusesTheRelease();
             upgrade.assertReleaseRefusesTheDirectory(
                     "this library is the third release", "start the node with the newer version of the library");
         }
