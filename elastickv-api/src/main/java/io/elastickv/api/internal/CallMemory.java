@@ -35,6 +35,12 @@ public abstract class CallMemory {
         }
     }
 
+    /** Returns how many bytes one step of the call may read before it asks {@link #tryAdd}. */
+    public abstract long room();
+
+    /** Records that the call fails because its values exceed the {@link #room}. */
+    public abstract void refuse();
+
     /** Counts bytes if there is room for them. If the result is false, the caller must drop its values and fail. */
     public abstract boolean tryAdd(long bytes);
 

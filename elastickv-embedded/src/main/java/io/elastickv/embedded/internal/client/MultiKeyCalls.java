@@ -43,6 +43,10 @@ public final class MultiKeyCalls {
     /** The values that a read has found so far, and the account that counts them. */
     private record Found(
             Map<Bytes, VersionedValue> values, @Nullable CallMemory memory) {
+        long room() {
+            return memory == null ? Long.MAX_VALUE : memory.room();
+        }
+
         boolean hasRoomFor(QueryResult.Values more) {
             if (memory == null) {
                 return true;
@@ -112,7 +116,8 @@ public final class MultiKeyCalls {
         Gather<Boolean> gather = new Gather<>(parts.size(), false, completion, () -> true);
         parts.forEach((shard, part) -> {
             Completion<Boolean> end = gather.part(done -> {});
-            requests.readOfSeveral(table, shard, new Query.GetMany(part), deadlineNanos, new Completion<>() {
+            long room = found.room();
+            requests.readOfSeveral(table, shard, new Query.GetMany(part, room), deadlineNanos, new Completion<>() {
                 @Override
                 public void success(QueryResult result) {
                     if (result instanceof QueryResult.WrongShard) {
@@ -137,6 +142,9 @@ public final class MultiKeyCalls {
                                                 deadlineNanos,
                                                 end)));
                         return;
+                    }
+                    if (result instanceof QueryResult.TooLarge && found.memory() != null) {
+                        found.memory().refuse();
                     }
                     if (!(result instanceof QueryResult.Values values)) {
                         end.failure(ShardCalls.unexpected(-1, result));

@@ -50,8 +50,14 @@ public sealed interface Query extends Encodable {
     /**
      * Reads several keys of the shard. If the keys share a slot, the read is a consistent snapshot. The result is
      * {@link QueryResult.Values}.
+     *
+     * @param maxHeapBytes the heap that several values may occupy before the result is {@link QueryResult.TooLarge}.
+     *     The limit protects the heap of the calling node, so it is not sent to other nodes.
      */
-    record GetMany(List<byte[]> keys) implements Query {
+    record GetMany(List<byte[]> keys, long maxHeapBytes) implements Query {
+        public GetMany(List<byte[]> keys) {
+            this(keys, Long.MAX_VALUE);
+        }
 
         public GetMany {
             keys.forEach(CommandLimits::checkKey);

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.internal.HiddenKeys;
+import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.Query;
@@ -78,7 +79,7 @@ final class QueryExecutor {
             return describe(describe.key(), readTimeMillis, linearizable);
         }
         if (query instanceof Query.GetMany many) {
-            return getMany(many.keys(), readTimeMillis, linearizable);
+            return getMany(many.keys(), many.maxHeapBytes(), readTimeMillis, linearizable);
         }
         if (query instanceof Query.Size) {
             return new QueryResult.Count(owned.isEmpty() ? 0 : store.countKeys(owned.first(), owned.last()));
@@ -161,7 +162,7 @@ final class QueryExecutor {
                 true, entry.version(), entry.valueLength(), entry.expiresAtMillis(), timeToLiveMillis);
     }
 
-    private QueryResult getMany(List<byte[]> keys, long readTimeMillis, boolean linearizable) {
+    private QueryResult getMany(List<byte[]> keys, long maxHeapBytes, long readTimeMillis, boolean linearizable) {
         boolean oneSlot = true;
         int[] slots = new int[keys.size()];
         for (int i = 0; i < slots.length; i++) {
@@ -177,7 +178,8 @@ final class QueryExecutor {
         if (oneSlot && !keys.isEmpty()) {
             int slot = slots[0];
             long maxBytes = left;
-            Timed<List<@Nullable StoredValue>> read = store.read(slot, reader -> getAll(reader, keys, maxBytes));
+            Timed<List<@Nullable StoredValue>> read =
+                    store.read(slot, reader -> getAll(reader, keys, maxBytes, maxHeapBytes));
             List<@Nullable StoredValue> found = read.value();
             if (found == null) {
                 return TOO_LARGE;
@@ -188,6 +190,7 @@ final class QueryExecutor {
                 neededMillis = Math.max(neededMillis, add(value, read.logTimeMillis(), readTimeMillis, values));
             }
         } else {
+            long heapBytes = 0;
             for (int i = 0; i < slots.length; i++) {
                 byte[] key = keys.get(i);
                 int slot = slots[i];
@@ -198,7 +201,8 @@ final class QueryExecutor {
                 // several slots thus gets only a quarter of the usual limit. A caller that needs more can divide its
                 // keys among several queries.
                 left -= 4L * size;
-                if (left < 0) {
+                heapBytes += HeapLimits.ofArray(size);
+                if (left < 0 || heapBytes > maxHeapBytes) {
                     return TOO_LARGE;
                 }
                 neededMillis = Math.max(neededMillis, add(read.value(), read.logTimeMillis(), readTimeMillis, values));
@@ -209,15 +213,18 @@ final class QueryExecutor {
                 : new QueryResult.Values(values, oneSlot);
     }
 
-    /** Reads several keys of a slot. The result has no list if the values are longer than {@code maxBytes} in total. */
-    private static Timed<List<@Nullable StoredValue>> getAll(SlotReader slot, List<byte[]> keys, long maxBytes) {
+    /** Reads several keys of a slot. The result has no list if the values together exceed one of the limits. */
+    private static Timed<List<@Nullable StoredValue>> getAll(
+            SlotReader slot, List<byte[]> keys, long maxBytes, long maxHeapBytes) {
+        long heapBytes = 0;
         long logTimeMillis = slot.logTimeMillis();
         List<@Nullable StoredValue> values = new ArrayList<>(keys.size());
         long bytes = 0;
         for (byte[] key : keys) {
             StoredValue value = slot.get(key);
             bytes += value == null ? 0 : value.value().length;
-            if (bytes > maxBytes) {
+            heapBytes += value == null ? 0 : HeapLimits.ofArray(value.value().length);
+            if (bytes > maxBytes || (heapBytes > maxHeapBytes && keys.size() > 1)) {
                 return new Timed<>(null, logTimeMillis);
             }
             values.add(value);

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Implements {@code COMMAND}, which describes the command table to clients. */
 final class CommandCommands {
@@ -17,6 +18,10 @@ final class CommandCommands {
     private static final int MAX_NAMES = 1000;
 
     private final CommandTable table;
+
+    // All clients share these large replies. Guarded by this.
+    private @Nullable Reply allInfos;
+    private @Nullable Reply allDocs;
 
     CommandCommands(CommandTable table) {
         this.table = table;
@@ -31,7 +36,7 @@ final class CommandCommands {
                 .tips("nondeterministic_output_order")
                 .complexity("O(N) where N is the total number of Redis commands")
                 .doc("Describes commands.", "")
-                .does(call -> call.reply(infos(table.commands())));
+                .does(call -> call.reply(allInfos()));
         sub(command, "count", 2, "2.8.13", "Returns the number of commands.", "")
                 .does(call -> call.reply(Reply.integer(table.commands().size())));
         sub(command, "info", -2, "2.8.13", "Describes commands for clients.", "[command-name [command-name ...]]")
@@ -93,7 +98,7 @@ final class CommandCommands {
             "    Return the keys and the access flags from a full Redis command.");
 
     /** Returns the command with the given full name, such as {@code client|list}, or null if there is none. */
-    private @org.jspecify.annotations.Nullable CommandSpec named(byte[] name) {
+    private @Nullable CommandSpec named(byte[] name) {
         String[] parts = Ascii.lower(name).split("\\|", -1);
         CommandSpec spec = table.byName(parts[0]);
         if (spec == null || parts.length == 1) {
@@ -111,7 +116,7 @@ final class CommandCommands {
     private void info(Call call) {
         checkCount(call);
         if (call.size() == 2) {
-            call.reply(infos(table.commands()));
+            call.reply(allInfos());
             return;
         }
         List<Reply> replies = new ArrayList<>();
@@ -128,12 +133,29 @@ final class CommandCommands {
         return Reply.array(replies);
     }
 
+    private synchronized Reply allInfos() {
+        if (allInfos == null) {
+            allInfos = infos(table.commands());
+        }
+        return allInfos;
+    }
+
+    private synchronized Reply allDocs() {
+        if (allDocs == null) {
+            List<Reply> replies = new ArrayList<>();
+            table.commands().forEach(spec -> addDocs(replies, spec));
+            allDocs = new Reply.Dictionary(replies);
+        }
+        return allDocs;
+    }
+
     private void docs(Call call) {
         checkCount(call);
-        List<Reply> replies = new ArrayList<>();
         if (call.size() == 2) {
-            table.commands().forEach(spec -> addDocs(replies, spec));
+            call.reply(allDocs());
+            return;
         }
+        List<Reply> replies = new ArrayList<>();
         for (int i = 2; i < call.size(); i++) {
             CommandSpec spec = named(call.raw(i));
             if (spec != null) {

@@ -321,7 +321,7 @@ final class StringCommands {
                         ? CompletableFuture.completedFuture(found)
                         : work.startInTurn(HeapLimits.PAGE_BYTES, timeout, read))
                 .thenApply(found -> found.orElseThrow(() -> new CommandException(
-                        "ERR reply of more than " + Reply.MAX_BYTES + " bytes: ask for fewer keys")));
+                        "ERR reply of more than " + HeapLimits.PAGE_BYTES + " bytes of heap: ask for fewer keys")));
     }
 
     private static Reply strings(List<Bytes> keys, Map<Bytes, VersionedValue> found) {

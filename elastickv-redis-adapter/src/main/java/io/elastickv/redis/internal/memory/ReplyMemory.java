@@ -41,6 +41,9 @@ public final class ReplyMemory {
 
         private long otherBytes;
         private boolean closed;
+
+        /** This account's part of {@link ReplyMemory#closingBytes}. */
+        private long closingBytes;
         /** The time at which the account last released memory or stopped being empty. */
         private long sinceNanos;
 
@@ -66,6 +69,9 @@ public final class ReplyMemory {
 
     /** The memory of the replies that are being built, which is not part of {@link #totalBytes}. */
     private long workBytes;
+
+    /** The replies of clients that are being disconnected, which stay on the heap until an event loop has time. */
+    private long closingBytes;
 
     private volatile boolean scarce;
 
@@ -94,8 +100,9 @@ public final class ReplyMemory {
         if (hasRoomFor(bytes)) {
             return CompletableFuture.completedFuture(true);
         }
-        Account slowest = accounts.iterator().next();
-        long leftNanos = GRACE_NANOS - (nanoTime.getAsLong() - slowest.sinceNanos);
+        long leftNanos = closingBytes > 0
+                ? GRACE_NANOS
+                : GRACE_NANOS - (nanoTime.getAsLong() - accounts.iterator().next().sinceNanos);
         if (leftNanos <= 0) {
             return CompletableFuture.completedFuture(false);
         }
@@ -114,7 +121,7 @@ public final class ReplyMemory {
 
     /** Returns whether another reply of the given size fits without disconnecting a client. */
     synchronized boolean fits(long bytes) {
-        return totalBytes + workBytes + bytes <= maxBytes;
+        return totalBytes + workBytes + closingBytes + bytes <= maxBytes;
     }
 
     /**
@@ -135,7 +142,10 @@ public final class ReplyMemory {
     private void disconnectSlowest(int sparedAccounts) {
         while (totalBytes > Math.max(maxBytes / 4, maxBytes - workBytes) && accounts.size() > sparedAccounts) {
             Account slowest = accounts.iterator().next();
-            close(slowest);
+            long before = totalBytes;
+            empty(slowest);
+            slowest.closingBytes = before - totalBytes;
+            closingBytes += slowest.closingBytes;
             slowest.disconnect.run();
         }
     }
@@ -152,13 +162,19 @@ public final class ReplyMemory {
 
     /** Releases everything in an account, and ignores later changes of the account. */
     public synchronized void close(Account account) {
+        empty(account);
+        closingBytes -= account.closingBytes;
+        account.closingBytes = 0;
+        totalChanged();
+    }
+
+    private void empty(Account account) {
         account.closed = true;
         account.arrays.keySet().forEach(array -> share(array, -1));
         account.arrays.clear();
         totalBytes -= account.otherBytes;
         account.otherBytes = 0;
         accounts.remove(account);
-        totalChanged();
     }
 
     private void totalChanged() {
@@ -168,7 +184,7 @@ public final class ReplyMemory {
     }
 
     private boolean hasRoomFor(long bytes) {
-        return totalBytes == 0 || totalBytes + bytes <= maxBytes;
+        return closingBytes == 0 && (totalBytes == 0 || totalBytes + bytes <= maxBytes);
     }
 
     private void change(Account account, Reply reply, int sign) {

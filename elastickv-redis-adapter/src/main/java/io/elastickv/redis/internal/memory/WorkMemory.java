@@ -2,6 +2,8 @@ package io.elastickv.redis.internal.memory;
 
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.internal.CallMemory;
+import io.elastickv.api.internal.collection.HeapLimits;
+import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
@@ -36,12 +38,17 @@ public final class WorkMemory {
     /** Continues a command on the JDK's timer thread, because the thread that frees memory may hold locks. */
     private static final Executor UNLOCKED = CompletableFuture.delayedExecutor(0, TimeUnit.SECONDS, Runnable::run);
 
-    /** Ends a command that has waited too long for memory. The message is an error reply. */
+    /** Ends a command that has waited too long for memory. */
     public static final class Busy extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
         private Busy() {
-            super("TRYAGAIN Overloaded: not applied: " + BUSY, null, false, false);
+            super(BUSY, null, false, false);
+        }
+
+        /** Returns the error for the client. */
+        public Reply toReply() {
+            return Reply.error("TRYAGAIN Overloaded: not applied: " + BUSY);
         }
     }
 
@@ -76,6 +83,16 @@ public final class WorkMemory {
         private Lease(long maxBytes, Duration patience) {
             this.maxBytes = maxBytes;
             this.patience = patience;
+        }
+
+        @Override
+        public synchronized long room() {
+            return granted != null ? maxBytes - usedBytes : Math.min(maxBytes - usedBytes, replies.maxBytes() / 8);
+        }
+
+        @Override
+        public synchronized void refuse() {
+            refused = true;
         }
 
         @Override
@@ -128,7 +145,7 @@ public final class WorkMemory {
                     });
         }
 
-        /** Returns whether {@link #tryAdd} has returned false. */
+        /** Returns whether the work has found too little room. */
         public synchronized boolean wasRefused() {
             return refused;
         }
@@ -143,7 +160,7 @@ public final class WorkMemory {
 
     /** Returns whether a value that has just been read can become a reply without displacing other replies. */
     public boolean hasRoomFor(long bytes) {
-        return bytes < STEP_BYTES || replies.fits(bytes);
+        return bytes < STEP_BYTES || replies.fits(HeapLimits.ofArray(bytes) + STEP_BYTES);
     }
 
     /**
