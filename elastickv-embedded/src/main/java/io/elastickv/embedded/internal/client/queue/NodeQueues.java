@@ -30,6 +30,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** The work queues of one node. Thread-safe. */
 public final class NodeQueues {
@@ -164,15 +165,16 @@ public final class NodeQueues {
     }
 
     /**
-     * Returns a future that completes when the settlements that this node has started for the chosen queues have ended.
-     * The future also waits for the calls in flight, and for the return of the messages that those calls have received
-     * for consumers that no longer wait.
+     * Returns a future that completes when the settlements that this node has started for a queue have ended. The
+     * future also waits for the call in flight, and for the return of the messages that this call has received for
+     * consumers that no longer wait.
      */
-    CompletableFuture<Boolean> awaitSettled(Predicate<String> queues) {
-        return Futures.all(callsByName.entrySet().stream()
-                        .filter(entry -> queues.test(entry.getKey()))
-                        .map(entry -> entry.getValue().awaitCurrent()))
-                .thenCompose(ended -> settlements.awaitCurrent(queues));
+    CompletableFuture<Boolean> awaitSettled(QueueKeys keys) {
+        return awaitSettled(Stream.ofNullable(callsByName.get(keys.name)), keys.name::equals);
+    }
+
+    private CompletableFuture<Boolean> awaitSettled(Stream<QueueCalls> calls, Predicate<String> queues) {
+        return Futures.all(calls.map(QueueCalls::awaitCurrent)).thenCompose(ended -> settlements.awaitCurrent(queues));
     }
 
     /**
@@ -188,7 +190,8 @@ public final class NodeQueues {
             open = List.copyOf(receivers);
         }
         return inTime(CompletableFuture.allOf(open.stream().map(Receiver::stop).toArray(CompletableFuture<?>[]::new)))
-                .thenCompose(handled -> inTime(awaitSettled(name -> true)).thenApply(settled -> handled && settled));
+                .thenCompose(handled -> inTime(awaitSettled(callsByName.values().stream(), name -> true))
+                        .thenApply(settled -> handled && settled));
     }
 
     private CompletableFuture<Boolean> inTime(CompletableFuture<?> step) {

@@ -184,7 +184,7 @@ final class QueueListener<T> implements DistributedQueue.Listener, NodeQueues.Re
             return; // Two handlers that close the listener would wait for each other.
         }
         Futures.consume(
-                handlers.thenCompose(ended -> queue.node.awaitSettled(queue.keys.name::equals)),
+                handlers.thenCompose(ended -> queue.node.awaitSettled(queue.keys)),
                 closed::complete,
                 failure -> closed.complete(false));
         if (closed.isDone()) {
