@@ -132,7 +132,8 @@ public interface Watch<K, V> extends Flow.Publisher<Change<K, V>> {
     /**
      * Returns a watch that keeps running when a listener throws an exception. The watch passes the exception to the
      * handler and continues with the next event. The failed event is not delivered again. Without this option, an
-     * exception ends the subscription. An {@link Error} ends the subscription even with this option.
+     * exception ends the subscription. If the listener throws an {@link Error}, the handler receives an
+     * {@link java.util.concurrent.ExecutionException} whose cause is the error.
      *
      * <p>The option applies to {@code listen} only, because a {@link Flow.Subscriber} is not allowed to throw.
      *

@@ -186,9 +186,10 @@ class ApplicationCodeIT extends ServicesFixture {
                     ended.complete(failure);
                     fault.raise();
                 });
-                var working = watch.listen(change -> seen.add(change.value()))) {
-            List.of("bad", "good").forEach(value -> plain.put("key", value));
-            until(() -> seen.equals(List.of("good")));
+                var working = watch.continueOnError((change, failure) -> seen.add(change.value()))
+                        .listen(change -> fault.raise())) {
+            List.of("bad", "good", "better").forEach(value -> plain.put("key", value));
+            until(() -> seen.equals(List.of("good", "better")));
             assertThat(ended).succeedsWithin(PATIENCE).isSameAs(fault.failure);
         }
     }

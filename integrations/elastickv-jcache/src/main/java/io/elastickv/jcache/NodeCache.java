@@ -22,6 +22,7 @@ import javax.cache.configuration.CacheEntryListenerConfiguration;
 import javax.cache.configuration.CompleteConfiguration;
 import javax.cache.configuration.Configuration;
 import javax.cache.configuration.MutableConfiguration;
+import javax.cache.integration.CacheLoaderException;
 import javax.cache.integration.CompletionListener;
 import javax.cache.processor.EntryProcessor;
 import javax.cache.processor.EntryProcessorException;
@@ -116,11 +117,11 @@ final class NodeCache<K, V> implements Cache<K, V> {
                 if (!loads.pass(() -> bulk.load(wanted, replace, true))) {
                     throw new IllegalStateException("The cache " + name + " was closed before loadAll could start.");
                 }
-            } catch (RuntimeException e) {
+            } catch (Throwable e) { // The listener must learn of every failure of the loader.
                 if (listener == null) {
                     LOG.warn("loadAll failed for the cache {}.", name, e);
                 } else {
-                    listener.onException(e);
+                    listener.onException(e instanceof Exception exception ? exception : new CacheLoaderException(e));
                 }
                 return;
             }

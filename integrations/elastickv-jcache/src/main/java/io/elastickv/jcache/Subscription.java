@@ -174,7 +174,7 @@ final class Subscription<K, V> {
                     deliver(EventType.EXPIRED, requireNonNull(change.key()), old, old);
                 }
             }
-        } catch (RuntimeException e) {
+        } catch (Throwable e) { // An error of the listener must not end the watch either.
             LOG.warn(
                     "A listener of the cache {} failed to process an event. Later events are still delivered.",
                     cache.getName(),

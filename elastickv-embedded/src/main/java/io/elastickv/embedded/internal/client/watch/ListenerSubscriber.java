@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.client.watch;
 
 import io.elastickv.api.Change;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Flow;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -42,11 +43,11 @@ final class ListenerSubscriber<K, V> implements Flow.Subscriber<Change<K, V>> {
         current = change;
         try {
             listener.accept(change);
-        } catch (Exception e) { // Listeners written in other JVM languages can throw checked exceptions.
+        } catch (Throwable e) { // Listeners written in other JVM languages can throw checked exceptions.
             if (listenerErrors == null) {
                 throw e;
             }
-            listenerErrors.accept(change, e);
+            listenerErrors.accept(change, e instanceof Exception exception ? exception : new ExecutionException(e));
         }
         current = null;
     }
