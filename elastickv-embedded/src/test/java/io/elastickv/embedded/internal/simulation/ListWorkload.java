@@ -3,13 +3,16 @@ package io.elastickv.embedded.internal.simulation;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.VersionedValue;
+import io.elastickv.api.internal.NodeInternals;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /**
  * Reads lists and appends unique numbers to them, with transactions, functions, snapshots and plain operations. The
@@ -18,6 +21,11 @@ import java.util.function.Function;
 final class ListWorkload extends Workload {
 
     private static final List<Bytes> LISTS = keys("list{a}1", "list{a}2", "list{b}", "list{c}", "list{e}");
+
+    /** Absent keys in different slots. Reading these keys uses up the ordinary reads that precede guessed reads. */
+    private static final List<Bytes> PADDING =
+            IntStream.range(0, 8).mapToObj(i -> Bytes.utf8("padding" + i)).toList();
+
     private static final String APPEND = "append";
 
     private final ListHistory history = new ListHistory();
@@ -83,11 +91,22 @@ final class ListWorkload extends Workload {
             }
             return Bytes.utf8(String.join("|", seen));
         };
-        run.transactions.start(
-                operation.call.then(next),
-                keys,
-                body,
-                result -> operation.saw(List.of(result.toUtf8().split("\\|", -1))));
+        Consumer<Bytes> onSuccess =
+                result -> operation.saw(List.of(result.toUtf8().split("\\|", -1)));
+        if (random.nextInt(6) == 0) {
+            run.transactions.startBlocking(
+                    operation.call.then(next), keys.subList(0, 1), tx -> withGuessedReads(tx, body), onSuccess);
+        } else {
+            run.transactions.start(operation.call.then(next), keys, body, onSuccess);
+        }
+    }
+
+    /** Runs a body in the way in which a Redis script with many keys runs. */
+    private static Bytes withGuessedReads(Transaction tx, Function<Transaction, Bytes> body) {
+        return ((NodeInternals.InternalTransaction) tx).withBatchedReads(() -> {
+            PADDING.forEach(tx::get);
+            return body.apply(tx);
+        });
     }
 
     private void callFunction(ClientLayer client, Bytes key) {
