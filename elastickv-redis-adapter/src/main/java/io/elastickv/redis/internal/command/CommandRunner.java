@@ -10,6 +10,7 @@ import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.KeyEviction;
 import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.redis.internal.acl.User;
+import io.elastickv.redis.internal.memory.WorkMemory;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -330,7 +331,8 @@ public final class CommandRunner {
                 .call(FUNCTION, keys, argument, timeout)
                 .thenCompose(result -> {
                     if (!result.equals(DECLINED)) {
-                        return CompletableFuture.completedFuture(ReplyCodec.decode(result));
+                        return CompletableFuture.completedFuture(Lookups.takeFrom(
+                                ReplyCodec.decode(result), request.steps().size(), server.statistics()));
                     }
                     return runHere(request, keys, timeLeft(timeout, startNanos));
                 });
@@ -339,15 +341,22 @@ public final class CommandRunner {
     private CompletableFuture<Reply> runHere(Request request, List<Bytes> keys, Duration timeout) {
         Function<Transaction, Reply> body = transaction -> {
             Execution execution = new Execution(table, request, transaction, keys, clock, server.timeout());
-            Reply reply = execution.execute();
+            Reply reply;
+            try {
+                reply = WorkMemory.HEAP.run(server.timeout(), execution::execute);
+            } catch (WorkMemory.Busy busy) {
+                return busy.toReply();
+            }
             execution.commit();
-            return reply;
+            return execution.lookups().appendTo(reply);
         };
+        Function<Reply, Reply> counted =
+                reply -> Lookups.takeFrom(reply, request.steps().size(), server.statistics());
         try {
-            return store.withTimeout(timeout).transact(keys, body);
+            return store.withTimeout(timeout).transact(keys, body).thenApply(counted);
         } catch (UnsupportedOperationException notImplemented) {
             // An application's own store may have been written before the interface had asynchronous transactions.
-            return fallback.run(keys, body, timeout);
+            return fallback.run(keys, body, timeout).thenApply(counted);
         }
     }
 
@@ -358,12 +367,23 @@ public final class CommandRunner {
             return DECLINED;
         }
         Execution execution = new Execution(table, request, transaction, keys, clock, server.timeout());
-        Bytes result = ReplyCodec.encode(execution.execute());
-        if (result == null) {
-            return DECLINED;
+        Bytes result;
+        try {
+            result = WorkMemory.HEAP.run(server.timeout(), () -> encodedResult(execution));
+        } catch (WorkMemory.Busy busy) {
+            return Objects.requireNonNull(ReplyCodec.encode(busy.toReply()));
         }
-        execution.commit();
+        if (!result.equals(DECLINED)) {
+            execution.commit();
+        }
         return result;
+    }
+
+    private Bytes encodedResult(Execution execution) {
+        Reply reply = execution.execute();
+        boolean withCounts = Objects.requireNonNull(internals).isFourthVersionActive();
+        return Objects.requireNonNullElse(
+                ReplyCodec.encode(withCounts ? execution.lookups().appendTo(reply) : reply), DECLINED);
     }
 
     private boolean knowsCommandsOf(Request request) {

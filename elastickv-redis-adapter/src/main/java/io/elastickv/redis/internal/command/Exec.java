@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Executes the commands that a client has queued since {@code MULTI}. There are three kinds of commands:
@@ -37,6 +38,9 @@ public final class Exec implements Handler {
 
     private final Reply[] replies;
 
+    /** The memory of the replies of the commands that have run in the adapter. */
+    private final AtomicLong adapterReplyBytes = new AtomicLong();
+
     /** Completes when the commands that started on the arrival of {@code EXEC} have their replies. */
     private CompletableFuture<?> started = CompletableFuture.completedFuture(null);
 
@@ -53,7 +57,7 @@ public final class Exec implements Handler {
         this.replies = new Reply[commands.size()];
         Arrays.fill(replies, Replies.NONE);
         Set<Bytes> distinct = new LinkedHashSet<>(watches.keys());
-        long replyBytes = 0;
+
         for (int i = 0; i < replies.length; i++) {
             QueuedCommand command = commands.get(i);
             databases[i] = exec.client().database();
@@ -64,8 +68,7 @@ public final class Exec implements Handler {
             } else if (!command.isSeparate()) {
                 CompletableFuture<?> done = runInAdapter(exec, i);
                 started = done.isDone() ? started : CompletableFuture.allOf(started, done);
-                replyBytes += replies[i].weight();
-                if (replyBytes > Reply.MAX_BYTES) {
+                if (adapterReplyBytes.get() > Reply.MAX_BYTES) {
                     throw new CommandException(Execution.TOO_LARGE);
                 }
             }
@@ -100,7 +103,15 @@ public final class Exec implements Handler {
     }
 
     private CompletableFuture<?> runInAdapter(Call exec, int index) {
-        return commands.get(index).run(exec, databases[index]).thenAccept(reply -> replies[index] = reply);
+        return commands.get(index).run(exec, databases[index]).thenAccept(reply -> {
+            long weight = reply.weight();
+            long before = adapterReplyBytes.getAndAdd(weight);
+            boolean fits = before == 0 || weight <= Replies.OK.weight() || before + weight <= Reply.MAX_BYTES;
+            replies[index] = fits
+                    ? reply
+                    : Reply.error("ERR the replies of the transaction exceed " + Reply.MAX_BYTES
+                            + " bytes: split the transaction");
+        });
     }
 
     /** Runs the separate commands between two indexes, one after another. */
@@ -151,6 +162,8 @@ public final class Exec implements Handler {
                 CommandStatistics counters = commands.get(i).spec().statistics();
                 counters.ended(replies[i] instanceof Reply.Failure);
                 counters.took(nanos / replies.length);
+                Lookups.countReply(
+                        statistics, commands.get(i).spec(), commands.get(i).arguments().length, replies[i]);
                 if (replies[i] instanceof Reply.Failure failure) {
                     statistics.error(failure);
                 }

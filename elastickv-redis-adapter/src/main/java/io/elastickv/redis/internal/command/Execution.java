@@ -8,6 +8,7 @@ import io.elastickv.api.Expiry;
 import io.elastickv.api.KeyInfo;
 import io.elastickv.api.Limits;
 import io.elastickv.api.Transaction;
+import io.elastickv.api.internal.CallMemory;
 import io.elastickv.api.internal.EvictionMarks;
 import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.api.internal.collection.HeapLimits;
@@ -117,11 +118,13 @@ final class Execution {
     private long position = -1;
 
     private FullNodeRules fullNodeRules = new FullNodeRules();
+    private Lookups lookups = new Lookups();
 
     private long messages;
     private long messageBytes;
     private long copiedBytes;
     private long readBytes;
+    private long readHeapBytes;
 
     /** The keys whose strings the commands have read or written. */
     private final Set<Bytes> stringsInMemory = new HashSet<>();
@@ -197,10 +200,12 @@ final class Execution {
         outbox = null;
         messageBytes = 0;
         fullNodeRules = new FullNodeRules();
+        lookups = new Lookups();
         expiring.clear();
         absent.clear();
         stringsInMemory.clear();
         readBytes = 0;
+        readHeapBytes = 0;
         copiedBytes = 0;
     }
 
@@ -229,6 +234,9 @@ final class Execution {
             Reply reply = run(spec, code, new Invocation(this, step.arguments(), step.database(), step.resp3(), null));
             long weight = reply.weight();
             replyBytes += weight;
+            if (CommandRunner.STRING_GROUPS.contains(spec.group())) {
+                CallMemory.charge(2 * weight); // For the encoding. ReplyBudget counts the replies from collections.
+            }
             if (weight > SMALL_REPLY_BYTES && !CommandRunner.STRING_GROUPS.contains(spec.group())) {
                 collectionReplyBytes += weight;
             }
@@ -258,8 +266,11 @@ final class Execution {
         }
         long changesBefore = changeCount();
         try {
+            long uncommittedBefore = uncommittedBytes();
             Reply reply = code.run(invocation);
             fullNodeRules.ran(spec, invocation.inScript(), changeCount() != changesBefore);
+            lookups.count(spec, invocation, reply);
+            CallMemory.charge(Math.max(0, uncommittedBytes() - uncommittedBefore));
             if (uncommittedBytes() > MAX_UNCOMMITTED_BYTES) {
                 throw new Abort("ERR transaction too large: writes more than " + Limits.MAX_BATCH_BYTES
                         + " bytes: not applied; split the transaction");
@@ -284,6 +295,11 @@ final class Execution {
         // Each read of a paged string assembles a new array, whereas all reads of another string share one array.
         if (stringsInMemory.add(key) || keyspace.isPagedString(key)) {
             readBytes += bytes;
+            readHeapBytes += HeapLimits.ofArray(bytes);
+        }
+        if (readHeapBytes > Reply.MAX_BYTES) {
+            throw new Abort("ERR transaction too large: reads values of more than " + Reply.MAX_BYTES
+                    + " bytes of heap: not applied");
         }
         if (readBytes > Limits.MAX_RESULT_BYTES) {
             throw new Abort("ERR transaction too large: reads values of more than " + Limits.MAX_RESULT_BYTES
@@ -408,6 +424,10 @@ final class Execution {
 
     long changeCount() {
         return keyspace.changeCount() + messages;
+    }
+
+    Lookups lookups() {
+        return lookups;
     }
 
     CommandTable table() {

@@ -17,31 +17,50 @@ final class Wire {
 
     private Wire() {}
 
-    /** Returns the bytes that {@code fields} writes, or null if they exceed the size of a value of the store. */
+    /**
+     * Returns the bytes that {@code fields} writes, or null if they exceed the size of a value of the store.
+     * {@code fields} may be called twice.
+     */
     static @Nullable Bytes encode(Consumer<Out> fields) {
-        Out out = new Out();
+        Out out = new Out(new byte[128]);
         fields.accept(out);
-        return out.overflowed ? null : UnsafeBytes.wrap(Arrays.copyOf(out.buffer, out.size));
+        if (out.size > Limits.MAX_VALUE_BYTES) {
+            return null;
+        }
+        if (out.size > out.buffer.length) {
+            out = new Out(new byte[(int) out.size]);
+            fields.accept(out);
+            return UnsafeBytes.wrap(out.buffer);
+        }
+        return UnsafeBytes.wrap(Arrays.copyOf(out.buffer, (int) out.size));
     }
 
-    /** A growing buffer that ignores all writes once it would exceed {@link Limits#MAX_VALUE_BYTES}. */
+    /**
+     * A growing buffer. Once a message is large, the buffer only measures it, because growing would need several
+     * copies.
+     */
     static final class Out {
-        private byte[] buffer = new byte[128];
-        private int size;
-        private boolean overflowed;
+        private static final int MAX_GROWN_BYTES = 256 << 10;
 
-        private boolean makeRoom(int bytes) {
-            overflowed |= bytes > Limits.MAX_VALUE_BYTES - size;
-            if (!overflowed && size + bytes > buffer.length) {
-                int capacity = Math.max(2 * buffer.length, size + bytes + 64);
-                buffer = Arrays.copyOf(buffer, Math.min(capacity, Limits.MAX_VALUE_BYTES));
+        private byte[] buffer;
+        private long size;
+
+        private Out(byte[] buffer) {
+            this.buffer = buffer;
+        }
+
+        /** Counts bytes, and returns whether they fit at the end of the buffer. */
+        private boolean advance(int bytes) {
+            size += bytes;
+            if (size > buffer.length && size <= MAX_GROWN_BYTES) {
+                buffer = Arrays.copyOf(buffer, Math.max(2 * buffer.length, (int) size + 64));
             }
-            return !overflowed;
+            return size <= buffer.length;
         }
 
         void writeByte(int value) {
-            if (makeRoom(1)) {
-                buffer[size++] = (byte) value;
+            if (advance(1)) {
+                buffer[(int) size - 1] = (byte) value;
             }
         }
 
@@ -65,9 +84,8 @@ final class Wire {
 
         void writeBytes(byte[] bytes) {
             writeInt(bytes.length);
-            if (makeRoom(bytes.length)) {
-                System.arraycopy(bytes, 0, buffer, size, bytes.length);
-                size += bytes.length;
+            if (advance(bytes.length)) {
+                System.arraycopy(bytes, 0, buffer, (int) size - bytes.length, bytes.length);
             }
         }
 
