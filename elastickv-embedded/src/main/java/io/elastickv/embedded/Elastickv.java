@@ -565,6 +565,9 @@ public final class Elastickv {
      * that case, start all nodes once with {@code acceptMemoryLoss}. The writes that had not reached a disk are lost,
      * and the replicas agree on the remaining data.
      *
+     * <p>The setting applies only to the recovery after this start. Once a replica has rejoined its shard, the replica
+     * no longer discards data, and a later loss needs another start with this setting.
+     *
      * @return this builder
      */
     public Elastickv acceptMemoryLoss() {
