@@ -6,10 +6,11 @@ import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -24,6 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 final class DataPath {
     private static final Logger LOG = LoggerFactory.getLogger(DataPath.class);
+    private static final int MAX_SEARCHED_DIRECTORIES = 1_000;
 
     private DataPath() {}
 
@@ -63,45 +65,37 @@ final class DataPath {
         for (Path parent = absolute.getParent(); parent != null; parent = parent.getParent()) {
             parents.add(parent);
         }
-        for (Path parent : parents) {
-            for (Path literal : literalNames(parent)) {
-                Optional<Path> found = find(node, literal, absolute);
-                if (found.isPresent()) {
-                    throw new IllegalStateException("dataDirectory = " + directory + ": the directory has no data, but"
-                            + " node " + node + " has data in " + found.get() + ", whose path was taken literally at"
-                            + " an earlier start. If the node last ran in that directory, move its contents to "
-                            + absolute + ". Otherwise, remove that directory");
+        Deque<Path> candidates = new ArrayDeque<>();
+        parents.forEach(parent -> addSubdirectories(parent, DataPath::isLiteral, candidates));
+        // The search is breadth-first and bounded, because other programs may keep large trees under such a name.
+        for (int visited = 0; visited < MAX_SEARCHED_DIRECTORIES && !candidates.isEmpty(); visited++) {
+            Path candidate = candidates.remove();
+            if (DataDirectory.belongsTo(candidate, node)) {
+                throw new IllegalStateException("dataDirectory = " + directory + ": the directory has no data, but"
+                        + " node " + node + " has data in " + candidate + ", whose path was taken literally at an"
+                        + " earlier start. If the node last ran in that directory, move its contents to " + absolute
+                        + ". Otherwise, remove that directory");
+            }
+            if (!DataDirectory.hasNode(candidate)) {
+                addSubdirectories(candidate, entry -> true, candidates);
+            }
+        }
+    }
+
+    private static void addSubdirectories(Path parent, DirectoryStream.Filter<Path> filter, Deque<Path> candidates) {
+        if (!Files.isDirectory(parent)) {
+            return;
+        }
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(parent, filter)) {
+            for (Path entry : entries) {
+                if (candidates.size() < MAX_SEARCHED_DIRECTORIES
+                        && Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
+                    candidates.add(entry);
                 }
             }
+        } catch (IOException | DirectoryIteratorException e) {
+            LOG.debug("Cannot search {} for the data of an earlier start.", parent, e);
         }
-    }
-
-    /**
-     * Looks for the node's data in {@code directory} and below. The search follows only names that {@code intended}
-     * contains and names with unresolved text, so it never walks a large tree.
-     */
-    private static Optional<Path> find(String node, Path directory, Path intended) {
-        if (DataDirectory.belongsTo(directory, node)) {
-            return Optional.of(directory);
-        }
-        List<Path> children = literalNames(directory);
-        intended.forEach(name -> children.add(directory.resolve(name)));
-        return children.stream()
-                .filter(child -> Files.isDirectory(child) && !Files.isSymbolicLink(child))
-                .flatMap(child -> find(node, child, intended).stream())
-                .findFirst();
-    }
-
-    private static List<Path> literalNames(Path parent) {
-        List<Path> found = new ArrayList<>();
-        if (Files.isDirectory(parent)) {
-            try (DirectoryStream<Path> entries = Files.newDirectoryStream(parent, DataPath::isLiteral)) {
-                entries.forEach(found::add);
-            } catch (IOException | DirectoryIteratorException e) {
-                LOG.debug("Cannot search {} for the data of an earlier start.", parent, e);
-            }
-        }
-        return found;
     }
 
     private static boolean isLiteral(Path entry) {

@@ -120,7 +120,7 @@ class ConfiguredPathsIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"~/kv, home/ann/kv", "${DIR}, a/b", "a/n${i}/kv, a/n1/kv", "${A}/${B}/kv, a/b/kv", "?/kv, home/kv"})
+    @CsvSource({"~/kv, home/ann/kv", "${DIR}, a/b", "a/n${i}/kv, a/n1/kv", "${A}/${B}/kv, a/b/kv", "?/kv, other"})
     void onlyTheOwnerOfDataUnderALiteralNameIsKeptFromStartingEmpty(String literal, String intended) {
         NodeDirectory.open(root.resolve(literal), "n1").close();
         assertThatIllegalStateException()
