@@ -106,6 +106,11 @@
             <optional>true</optional>
         </dependency>
         <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-redis-adapter</artifactId>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
             <groupId>org.springframework</groupId>
             <artifactId>spring-web</artifactId>
             <optional>true</optional>

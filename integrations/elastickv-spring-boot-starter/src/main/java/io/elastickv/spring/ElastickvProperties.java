@@ -57,6 +57,7 @@ import org.springframework.util.unit.DataSize;
  *     cloud platform such as Kubernetes.
  * @param cache Settings of the Spring caches.
  * @param session Settings of the HTTP sessions.
+ * @param redis Settings of the Redis port.
  * @param jcache Settings of the JCache provider.
  * @param shedlock Settings of the ShedLock provider.
  * @param lockRegistry Settings of the Spring Integration lock registry.
@@ -91,6 +92,7 @@ record ElastickvProperties(
         @Nullable Boolean development,
         @DefaultValue @NestedConfigurationProperty CacheProperties cache,
         @DefaultValue @NestedConfigurationProperty SessionProperties session,
+        @DefaultValue @NestedConfigurationProperty RedisProperties redis,
         @DefaultValue JCache jcache,
         @DefaultValue ShedLock shedlock,
         @DefaultValue Locks lockRegistry) {

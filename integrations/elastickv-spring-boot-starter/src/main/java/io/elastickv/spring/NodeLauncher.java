@@ -38,7 +38,7 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
     private final ElastickvProperties properties;
     private final Environment environment;
     private final List<ElastickvCustomizer> customizers;
-    private final boolean training = "onRefresh".equalsIgnoreCase(SpringProperties.getProperty("spring.context.exit"));
+    private final boolean training = isTrainingRun();
     private @Nullable Runnable closer;
     private @Nullable Path temporaryDirectory;
 
@@ -46,6 +46,10 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
         this.properties = properties;
         this.environment = environment;
         this.customizers = customizers;
+    }
+
+    static boolean isTrainingRun() {
+        return "onRefresh".equalsIgnoreCase(SpringProperties.getProperty("spring.context.exit"));
     }
 
     ElastickvNode launch() {
