@@ -34,6 +34,13 @@ class DemoOptionsTest {
     }
 
     @Test
+    void aPasswordThatTheLocaleHasDamagedIsRefused() {
+        assertThatThrownBy(() -> options("--password", "Gr\ufffd\ufffde"))
+                .hasMessageContainingAll("--password", "LC_ALL")
+                .hasMessageNotContaining("Gr");
+    }
+
+    @Test
     void threeNodesShareADirectoryAndTakePortsInARow() {
         assertThat(nodes("--port", "9000", "--redis-port", "0", "--data", "d"))
                 .extracting(NodeSettings::port, NodeSettings::redisPort, NodeSettings::data)

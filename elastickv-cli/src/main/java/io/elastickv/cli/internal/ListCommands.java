@@ -136,8 +136,8 @@ final class ListCommands {
     @Command(
             name = "memory",
             mixinStandardHelpOptions = true,
-            description = "Prints how much memory each node uses, and its limit. A full node accepts only reads and "
-                    + "deletes.")
+            description = "Prints how much memory each node uses, and its limit. A full node refuses writes that "
+                    + "add data.")
     static final class Memory implements Callable<Integer> {
 
         private final ClientSession session;
