@@ -148,7 +148,7 @@ class CacheLimitsIT {
         cache.put("k", "old");
         Ballast.fill(cluster);
 
-        cache.put("k", "new");
+        cache.put("k", "longer");
 
         assertThat(cache.get("k")).isNull();
         assertThat(cache.get("k", () -> "loaded")).isEqualTo("loaded");

@@ -26,14 +26,14 @@ class SpringSessionOnFullNodeIT {
 
             // Accessing a session must succeed on a node whose memory is full. Test both ways of recording an access.
             // An access 5 seconds after the stored access time only postpones the session's expiry, which a full node
-            // allows. An access after 120 seconds exceeds the one-minute limit for that shortcut and tries to rewrite
-            // the session; when the node refuses, it postpones the expiry instead.
+            // allows. An access after 120 seconds exceeds the one-minute limit for that shortcut and rewrites the
+            // session, which a full node allows because the session keeps its size.
             for (int seconds : new int[] {5, 120}) {
                 var reader = sessions.findById(session.getId());
                 reader.setLastAccessedTime(reader.getCreationTime().plusSeconds(seconds));
                 sessions.save(reader);
                 assertThat(sessions.findById(session.getId()).getLastAccessedTime())
-                        .isEqualTo(reader.getCreationTime().plusSeconds(Math.min(seconds, 60)));
+                        .isEqualTo(reader.getCreationTime().plusSeconds(seconds));
             }
 
             session.removeAttribute("cart");
