@@ -118,7 +118,12 @@ public final class EvictionSample {
     /** The share of all evictable keys that the sample should contain. */
     private final double share;
 
-    /** The fraction of a key that the slots so far have been too small to contribute. */
+    /**
+     * A slot is read only if this many keys are owed, because reading one key costs almost as much as reading several.
+     */
+    private final int leastPerSlot;
+
+    /** The number of keys that the slots so far should have contributed but have not. */
     private double owed;
 
     private long keyBytes;
@@ -127,7 +132,8 @@ public final class EvictionSample {
         this.share = share;
         this.needsExpiry = needsExpiry;
         this.random = random;
-        this.owed = random.nextDouble();
+        this.leastPerSlot = share < 1 ? 8 : 1;
+        this.owed = random.nextDouble(leastPerSlot);
     }
 
     /**
@@ -172,14 +178,12 @@ public final class EvictionSample {
             for (int slot = store.nextSlot(state.owned.first(), prefix);
                     slot <= state.owned.last();
                     slot = store.nextSlot(slot + 1, prefix)) {
-                owed += share
-                        * store.read(
-                                slot,
-                                reader -> needsExpiry && !reader.mayHaveExpired(Long.MAX_VALUE - 1)
-                                        ? 0L
-                                        : reader.count(keys));
-                int wanted = (int) owed;
-                if (wanted > 0) {
+                long count = store.read(
+                        slot,
+                        reader -> needsExpiry && !reader.mayHaveExpired(Long.MAX_VALUE - 1) ? 0L : reader.count(keys));
+                owed += share * count;
+                if (count > 0 && owed >= leastPerSlot) {
+                    int wanted = (int) Math.min(count, (long) owed);
                     owed -= wanted;
                     long start = ScanPosition.order(slot, random.nextInt(HASHES));
                     int missing = scan(replica, store, space, start, ScanPosition.order(slot + 1, 0), wanted);

@@ -101,8 +101,8 @@ final class EvictionMarksTest {
         store.transact(tx -> IntStream.range(0, 900).allMatch(i -> put(tx, Bytes.utf8("{tag}java" + i), false)));
 
         List<String> sample = sample(80).stream().map(Bytes::toUtf8).toList();
-        assertThat(sample).doesNotHaveDuplicates().hasSizeBetween(79, 81).noneMatch(key -> key.contains("java"));
-        assertThat(sample).filteredOn(key -> key.startsWith("{tag}")).hasSizeBetween(59, 61);
+        assertThat(sample).doesNotHaveDuplicates().hasSizeBetween(72, 88).noneMatch(key -> key.contains("java"));
+        assertThat(sample).filteredOn(key -> key.startsWith("{tag}")).hasSizeBetween(60, 68);
     }
 
     private static boolean put(Transaction tx, Bytes key, boolean marked) {
