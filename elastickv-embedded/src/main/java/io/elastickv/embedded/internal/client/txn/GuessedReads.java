@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.client.txn;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.CallMemory;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.embedded.internal.client.ApiMapping;
@@ -133,7 +134,9 @@ final class GuessedReads {
             return null;
         }
         unconfirmed.put(key, new Guess(read, withValue));
-        unconfirmedBytes += KEY_OVERHEAD_BYTES + key.length() + (withValue ? read.valueLength : 0);
+        long bytes = (long) KEY_OVERHEAD_BYTES + key.length() + (withValue ? read.valueLength : 0);
+        unconfirmedBytes += bytes;
+        CallMemory.charge(bytes);
         stepsWithoutRead = 0;
         return read;
     }
