@@ -138,7 +138,7 @@ final class ReleaseUpgrade implements AutoCloseable {
         try {
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(old.output())
-                            .contains("has activated " + ClusterVersion.describe(ClusterVersion.CURRENT)));
+                            .contains("has activated cluster version " + ClusterVersion.CURRENT, "update node p3"));
         } finally {
             old.kill();
             old.awaitEnd();
