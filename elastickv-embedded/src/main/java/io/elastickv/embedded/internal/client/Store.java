@@ -266,8 +266,12 @@ public final class Store {
 
     /** Reads keys of one slot atomically, with a query that every cluster version understands. */
     public CompletableFuture<QueryResult.Values> readKeys(int slot, List<byte[]> keys, ReadConsistency consistency) {
-        return future(ShardCalls.query(
-                slot, new Query.GetMany(keys), consistency, QueryResult.Values.class, values -> values));
+        return readKeys(slot, new Query.GetMany(keys), consistency);
+    }
+
+    /** Works like {@link #readKeys(int, List, ReadConsistency)}, for a query that may have a limit. */
+    public CompletableFuture<QueryResult.Values> readKeys(int slot, Query.GetMany query, ReadConsistency consistency) {
+        return future(ShardCalls.query(slot, query, consistency, QueryResult.Values.class, values -> values));
     }
 
     /** Sends a linearizable query to the shard that owns the query's slot. */

@@ -6,7 +6,9 @@ import io.elastickv.api.FenceLostException;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.Transaction;
+import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import java.util.ArrayList;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +41,7 @@ final class CallBatch {
 
     private static final long MAX_BYTES = 256 << 10;
     private static final long MAX_BYTES_WITH_OVERWRITTEN = 2 << 20;
+    private static final long MAX_RESULT_BYTES = 2 << 20;
     private static final long MAX_RUNNING_NANOS = 20_000_000L;
 
     /**
@@ -68,6 +72,10 @@ final class CallBatch {
     private final long beganNanos;
     private final long deadlineNanos;
     private final Attempt attempt;
+    /** The bytes that this batch has added to {@link PrefetchedValues}. */
+    private final AtomicLong heldBytes = new AtomicLong();
+
+    private long resultBytes;
     private long runningUntilNanos;
 
     /**
@@ -129,7 +137,11 @@ final class CallBatch {
         Futures.consume(
                 fetched,
                 consistent -> {
-                    if (consistent) {
+                    if (consistent && !holdValues()) {
+                        long pauseNanos = executor.prefetched.postpone();
+                        store.after(pauseNanos, executor.prefetched::resumed);
+                        retry(history, pauseNanos);
+                    } else if (consistent) {
                         runningUntilNanos = store.nanoTime() + MAX_RUNNING_NANOS;
                         runCalls(null);
                     } else {
@@ -137,6 +149,28 @@ final class CallBatch {
                     }
                 },
                 failure -> fail(expected, failure));
+    }
+
+    /** Only internal calls are counted, because the application's code could hold its values for a long time. */
+    private boolean holdValues() {
+        long bytes = 0;
+        for (Bytes key : expected.get(0).internal ? declaredKeys : Set.<Bytes>of()) {
+            StoredValue entry = attempt.draft.reads.fetchedEntry(key);
+            bytes += entry == null ? 0 : HeapLimits.ofArray(entry.value().length);
+        }
+        if (bytes <= PrefetchedValues.SMALL_BYTES) {
+            return true;
+        }
+        boolean held = executor.prefetched.tryHold(bytes);
+        heldBytes.set(held ? bytes : 0);
+        return held;
+    }
+
+    private void releaseValues() {
+        long bytes = heldBytes.getAndSet(0);
+        if (bytes > 0) {
+            executor.prefetched.release(bytes);
+        }
     }
 
     /**
@@ -181,6 +215,7 @@ final class CallBatch {
                 || (calls.size() < maxCalls
                         && draft.committedBytes() < MAX_BYTES
                         && draft.bytes() < MAX_BYTES_WITH_OVERWRITTEN
+                        && resultBytes < MAX_RESULT_BYTES
                         && draft.readKeys.size() < Transaction.MAX_KEYS
                         && !draft.hasImminentExpiry()
                         && store.nanoTime() - runningUntilNanos < 0);
@@ -217,6 +252,7 @@ final class CallBatch {
         if (running.get() == call) {
             long startNanos = store.nanoTime();
             call.run(attempt);
+            resultBytes += call.resultBytes();
             bodyNanos = store.nanoTime() - startNanos - attempt.readNanos();
         }
         return running.compareAndSet(call, null);
@@ -282,6 +318,7 @@ final class CallBatch {
     }
 
     private void confirm() {
+        releaseValues();
         // Release the locks before answering. A call may wait for a map's eviction next, and the locks must not block
         // that eviction.
         attempt.close();
@@ -332,6 +369,7 @@ final class CallBatch {
     }
 
     private void retry(ConflictHistory next, long pauseNanos) {
+        releaseValues();
         attempt.close();
         calls.forEach(QueuedCall::commitRefused);
         executor.batchFailed(this, calls, next, pauseNanos);

@@ -45,6 +45,7 @@ public final class CallExecutor {
     final Store store;
     final Coordinators coordinators;
     final ContendedKeys contended = new ContendedKeys();
+    final PrefetchedValues prefetched = new PrefetchedValues();
 
     private final AtomicLong pendingBytes = new AtomicLong();
 
@@ -410,7 +411,8 @@ public final class CallExecutor {
         if (pauseNanos == 0) {
             startBatch(batch.queue);
         } else {
-            store.after(pauseNanos, () -> startBatch(batch.queue));
+            CallQueue queue = batch.queue; // The timer must not keep the values of the batch on the heap.
+            store.after(pauseNanos, () -> startBatch(queue));
         }
     }
 }

@@ -147,6 +147,14 @@ final class QueuedCall<T extends @Nullable Object> {
         lastRun = new Run<>(transaction, outcome);
     }
 
+    /** Returns the size of the result of a registered function's latest run, and 0 for any other call. */
+    int resultBytes() {
+        CompletableFuture<T> outcome = Objects.requireNonNull(lastRun).outcome;
+        return !outcome.isCompletedExceptionally() && outcome.join() instanceof CallResult result
+                ? result.value().length()
+                : 0;
+    }
+
     /**
      * Passes the result or exception of the latest run of the application's code to the caller. The reads of that run
      * must have been validated, and its writes must have been committed.

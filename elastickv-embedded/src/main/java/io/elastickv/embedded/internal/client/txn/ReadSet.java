@@ -5,10 +5,12 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandLimits;
+import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.RangePage;
 import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.command.StoredValue;
@@ -175,7 +177,7 @@ final class ReadSet {
         if (!store.isActive(ClusterVersion.SECOND)
                 && areInOneSlot(wanted)
                 && (shardsByFirstSlot.isEmpty() || keys.keySet().containsAll(wanted))) {
-            return readPlainly(store, wanted, ReadConsistency.linearizable());
+            return readPlainly(store, wanted, ReadConsistency.linearizable(), Long.MAX_VALUE);
         }
         Fetch fetch = new Fetch(store, maxValueBytes, null);
         wanted.stream()
@@ -224,7 +226,8 @@ final class ReadSet {
         int slot = KeySlot.of(wanted.iterator().next());
         ShardStateMachine replica = store.localReplica(slot);
         local = replica == null ? null : new LocalSlot(replica, slot);
-        return readPlainly(store, wanted, ReadConsistency.local());
+        // If the values exceed the limit, each body fetches only the values that it uses.
+        return readPlainly(store, wanted, ReadConsistency.local(), HeapLimits.FREE_BYTES / 8);
     }
 
     /**
@@ -274,15 +277,18 @@ final class ReadSet {
                 : wanted.stream().distinct().map(UnsafeBytes::array).toList();
     }
 
-    private CompletableFuture<Boolean> readPlainly(Store store, Collection<Bytes> wanted, ReadConsistency consistency) {
+    private CompletableFuture<Boolean> readPlainly(
+            Store store, Collection<Bytes> wanted, ReadConsistency consistency, long maxHeapBytes) {
         List<byte[]> arrays = distinctArrays(wanted);
         int slot = KeySlot.of(arrays.get(0));
-        return store.readKeys(slot, arrays, consistency).thenApply(found -> {
-            ShardReads shard = shardOf(store, slot);
-            return IntStream.range(0, arrays.size())
-                    .allMatch(i ->
-                            merge(shard, withValue(arrays.get(i), found.values().get(i))));
-        });
+        return store.readKeys(slot, new Query.GetMany(arrays, maxHeapBytes), consistency)
+                .thenApply(found -> {
+                    ShardReads shard = shardOf(store, slot);
+                    return IntStream.range(0, arrays.size())
+                            .allMatch(i -> merge(
+                                    shard,
+                                    withValue(arrays.get(i), found.values().get(i))));
+                });
     }
 
     private static RecordedRead.OfKey withValue(byte[] key, @Nullable StoredValue value) {
