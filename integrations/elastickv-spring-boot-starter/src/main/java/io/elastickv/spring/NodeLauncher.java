@@ -83,7 +83,7 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
 
     /** Names the places in which the application configures the node, for an error message. */
     String sourcesOfSettings() {
-        return "the properties elastickv.*" + (customizers.isEmpty() ? "" : " and the ElastickvCustomizer beans");
+        return (customizers.isEmpty() ? "" : "the ElastickvCustomizer beans and ") + "the properties elastickv.*";
     }
 
     /**
