@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.LocalCluster;
+import io.elastickv.embedded.StorageEngine;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -36,7 +37,11 @@ class RedisOnSmallHeapIT {
         private Server() {}
 
         public static void main(String[] arguments) throws IOException {
-            LocalCluster cluster = LocalCluster.builder().nodes(1).shards(4).startAndAwaitReady();
+            LocalCluster cluster = LocalCluster.builder()
+                    .nodes(1)
+                    .shards(4)
+                    .storage(StorageEngine.valueOf(arguments[0]))
+                    .startAndAwaitReady();
             RedisAdapter adapter = RedisAdapter.builder(cluster.node(0))
                     .bind("127.0.0.1", 0)
                     .timeout(SharedNode.TIMEOUT)
@@ -48,19 +53,34 @@ class RedisOnSmallHeapIT {
         }
     }
 
-    @Test
-    void largeResultsDoNotExhaustTheHeap() throws Exception {
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        Process server = new ProcessBuilder(List.of(
-                        java,
+    /** Starts a {@link Server} that exits if any of its threads runs out of memory. */
+    static Process startServer(StorageEngine storage, String collector) throws IOException {
+        return new ProcessBuilder(List.of(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx128m",
-                        "-XX:+UseSerialGC",
+                        "-XX:+Use" + collector,
+                        "-XX:+ExitOnOutOfMemoryError",
                         "-XX:TieredStopAtLevel=1",
+                        "--add-opens=java.base/java.lang=ALL-UNNAMED",
+                        "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED",
                         "-cp",
                         System.getProperty("java.class.path"),
-                        Server.class.getName()))
+                        Server.class.getName(),
+                        storage.name()))
                 .redirectErrorStream(true)
                 .start();
+    }
+
+    static void stopServer(Process server) throws IOException, InterruptedException {
+        server.getOutputStream().close();
+        if (!server.waitFor(30, TimeUnit.SECONDS)) {
+            server.destroyForcibly();
+        }
+    }
+
+    @Test
+    void largeResultsDoNotExhaustTheHeap() throws Exception {
+        Process server = startServer(StorageEngine.HEAP, "SerialGC");
         int port = awaitPort(server);
         try (RawClient client = new RawClient(port)) {
             client.command("SADD", "set", "m");
@@ -84,10 +104,7 @@ class RedisOnSmallHeapIT {
             client.inline("DEL bits");
             pipelinesThatTogetherExceedTheHeapAreWritten(client, port);
         } finally {
-            server.getOutputStream().close();
-            if (!server.waitFor(30, TimeUnit.SECONDS)) {
-                server.destroyForcibly();
-            }
+            stopServer(server);
         }
     }
 
@@ -145,7 +162,7 @@ class RedisOnSmallHeapIT {
     }
 
     /** Returns the port that the server prints, and keeps reading the output so that the server never blocks. */
-    private static int awaitPort(Process server) {
+    static int awaitPort(Process server) {
         BufferedReader output = server.inputReader(UTF_8);
         String line =
                 output.lines().filter(next -> next.startsWith(PORT)).findFirst().orElseThrow();

@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.Limits;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.CallMemory;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -73,6 +74,7 @@ public final class StringValue {
 
     /** Returns a copy of {@code count} bytes, starting at {@code offset}. The bytes beyond the string's end are 0. */
     public byte[] read(int offset, int count) {
+        CallMemory.charge(count);
         byte[] result = new byte[count];
         if (paged == null) {
             copyOverlap(plain, 0, result, offset);
@@ -120,6 +122,7 @@ public final class StringValue {
         int end = offset + part.length;
         if (paged == null) {
             if (!unsaved || end > plain.length) {
+                CallMemory.charge(Math.max(plain.length, end));
                 plain = Arrays.copyOf(plain, Math.max(plain.length, end));
                 unsaved = true;
             }

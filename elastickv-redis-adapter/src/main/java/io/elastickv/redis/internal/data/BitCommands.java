@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.Limits;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.CallMemory;
 import io.elastickv.api.internal.collection.StringValue;
 import io.elastickv.redis.internal.command.Ascii;
 import io.elastickv.redis.internal.command.CommandException;
@@ -270,6 +271,7 @@ public final class BitCommands {
         for (int source = 4; source < in.size(); source++) {
             byte[] operand = valueOrEmpty(in, source);
             if (operand.length > result.length) {
+                CallMemory.charge(operand.length);
                 result = Arrays.copyOf(result, operand.length);
             }
             if ((long) result.length * (in.size() - 3) > MAX_COMBINED_BYTES) {

@@ -109,8 +109,11 @@ public final class RedisServer implements Server, AutoCloseable {
     private final ConcurrentNavigableMap<Long, ClientState> clients = new ConcurrentSkipListMap<>();
     private final AtomicBoolean closed = new AtomicBoolean();
     private final RefusalLog refusals = new RefusalLog(System::nanoTime);
+
+    /** Running commands get half of the node's default limit on pending operations, so they wait instead of failing. */
     private final RequestMemory requestMemory =
-            new RequestMemory(Runtime.getRuntime().maxMemory() / 16, HeapLimits.FREE_BYTES / 4);
+            new RequestMemory(Math.min(128L << 20, HeapLimits.FREE_BYTES / 16), HeapLimits.FREE_BYTES / 4);
+
     private final ReplyMemory replyMemory;
     private final ExecutorService blocking;
     /**
