@@ -95,10 +95,11 @@ public final class RawClient implements AutoCloseable {
     }
 
     private void read(ByteArrayOutputStream out) throws IOException {
-        int start = out.size();
+        StringBuilder header = new StringBuilder();
         int b = in.read();
         while (b >= 0) {
             out.write(b);
+            header.append((char) b);
             if (b == '\n') {
                 break;
             }
@@ -107,7 +108,7 @@ public final class RawClient implements AutoCloseable {
         if (b < 0) {
             return;
         }
-        String line = out.toString(ISO_8859_1).substring(start).trim();
+        String line = header.toString().trim();
         char type = line.charAt(0);
         if ("+-:_#,(".indexOf(type) >= 0) {
             return;

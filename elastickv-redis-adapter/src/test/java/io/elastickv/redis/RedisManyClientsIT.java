@@ -117,13 +117,15 @@ class RedisManyClientsIT {
         assertThat(concurrently(VALUES, i -> "GET value" + i + "\r\n"))
                 .contains("$1048576")
                 .isSubsetOf("$1048576", "disconnected");
-        assertThat(concurrently(VALUES, i -> "GETRANGE value" + i + " 0 9\r\n")).containsOnly("$10");
+        assertThat(concurrently(VALUES, i -> "GETRANGE value" + i + " 0 -1\r\n"))
+                .contains("$1048576")
+                .isSubsetOf("$1048576", "disconnected");
     }
 
     @Test
     void oneLargeCommandOnEachOfManyConnectionsWaitsForMemory() throws Exception {
-        String request = RawClient.array("SET", "value0", MEGABYTE.repeat(4), "NX");
-        assertThat(concurrently(24, i -> request)).containsOnly("$-1");
+        String request = RawClient.array("SET", "value0", MEGABYTE.repeat(5), "NX");
+        assertThat(concurrently(16, i -> request)).containsOnly("$-1");
     }
 
     @Test

@@ -142,15 +142,14 @@ public final class Keyspace {
 
     /** Records that a page has been read, and fails if the cached pages take too much of the heap. */
     void countPage(int bytes) {
-        long heapBytes = HeapLimits.ofArray(bytes) + PAGE_OVERHEAD_BYTES;
-        pageBytes += heapBytes;
+        pageBytes += bytes + PAGE_OVERHEAD_BYTES;
         if (pageBytes > HeapLimits.PAGE_BYTES) {
             throw new InvalidRequestException(
                     InvalidRequestException.Reason.INVALID_ARGUMENT,
                     "the call reads more than " + HeapLimits.PAGE_BYTES + " bytes of collections, which is the limit"
                             + " for this node's heap; work on fewer elements at a time, or increase the heap (-Xmx)");
         }
-        CallMemory.charge(heapBytes);
+        CallMemory.charge(HeapLimits.ofArray(bytes) + PAGE_OVERHEAD_BYTES);
     }
 
     long randomId() {

@@ -71,8 +71,9 @@ final class StallDetector {
             if ((silent || (deaf && memory.hasTurn())) && channel.isActive() && memory.isContended()) {
                 server.statistics().evictedClients.increment();
                 LOG.warn(
-                        "Redis client {} stalled during a large command while other clients were waiting for memory, so its"
-                                + " connection was closed. Send smaller commands, or increase the heap.",
+                        "Redis client {} stalled during a large command while other clients were waiting"
+                                + " for memory, so its connection was closed. Send smaller commands, or increase"
+                                + " the heap.",
                         channel.remoteAddress());
                 ctx.pipeline().firstContext().close();
             } else {

@@ -77,7 +77,7 @@ class WorkMemoryTest {
             readers.add(new ReplyMemory.Account(() -> disconnected.add(name)));
             replies.adjust(readers.get(readers.size() - 1), 18 * MIB);
         }
-        nowNanos += LONG.toNanos();
+        nowNanos = LONG.toNanos();
         Command large = start(12 * MIB);
         large.admitted.join();
         assertThat(disconnected).containsExactly("slowest");
