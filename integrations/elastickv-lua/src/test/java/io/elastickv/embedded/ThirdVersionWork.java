@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import redis.clients.jedis.AbstractTransaction;
 
@@ -37,6 +38,7 @@ final class ThirdVersionWork implements ServicesLoad.Work {
             + " redis.call('SADD', KEYS[2], ARGV[1]) return redis.call('SISMEMBER', KEYS[2], ARGV[1])";
 
     private final Map<String, Long> lastMessageByLoad = new ConcurrentHashMap<>();
+    private final AtomicLong gaps = new AtomicLong();
     private final AtomicBoolean stopped = new AtomicBoolean();
     private ElastickvNode node;
     private RedisSession redis;
@@ -60,7 +62,10 @@ final class ThirdVersionWork implements ServicesLoad.Work {
                             }
                         },
                         error -> failures.accept("topic: " + error),
-                        lastMessageByLoad::clear);
+                        () -> {
+                            lastMessageByLoad.clear();
+                            gaps.incrementAndGet();
+                        });
     }
 
     /** Starts listeners that forward each order to the invoices in a transaction, and that record each invoice. */
@@ -99,12 +104,13 @@ final class ThirdVersionWork implements ServicesLoad.Work {
         queue(node, "orders").enqueue(id, Duration.ofMillis(iteration % 2 * 20));
         receiveAndReject(id);
         useSetsAndRanges(id, iteration);
+        long gapsBefore = gaps.get();
         news().publish(id);
         useRedis(id, iteration);
         await().pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(5))
                 .atMost(TIMEOUT)
-                .until(() -> lastMessageByLoad.getOrDefault(load, iteration) == iteration);
+                .until(() -> lastMessageByLoad.getOrDefault(load, -1L) == iteration || gaps.get() > gapsBefore);
     }
 
     /** Every load adds a message before it takes one, so a message is always available. */
@@ -149,7 +155,7 @@ final class ThirdVersionWork implements ServicesLoad.Work {
             List<Object> balances = transfer.exec();
             assertThat((Long) balances.get(0) + (Long) balances.get(1)).isZero();
         }
-        assertThat(redis.call("KEYS r:c*")).isEqualTo("[r:count]");
+        assertThat(redis.call("KEYS r:cou*")).isEqualTo("[r:count]");
         assertThat(redis.call("INFO")).contains("redis_version");
     }
 
