@@ -99,6 +99,7 @@ public final class ServiceState {
      */
     public long removeRange(int slot, KeyInterval keys) {
         keyWaits.changed(slot, keys);
+        MarkedKeys.unmarkRange(store, slot, keys);
         return new RangeRemoval(this, store, slot, keys).run();
     }
 

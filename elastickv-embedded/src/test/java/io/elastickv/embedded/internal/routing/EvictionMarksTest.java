@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Condition;
+import io.elastickv.api.KeyRange;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.VersionedValue;
 import io.elastickv.api.internal.EvictionMarks;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.client.ScanCalls;
@@ -69,6 +71,20 @@ final class EvictionMarksTest {
 
         node.store.future(ScanCalls.clear(HiddenKeys.VISIBLE)).join();
         assertThat(sample(10)).isEmpty();
+    }
+
+    @Test
+    void aRangeDeleteRemovesTheMarksOfItsKeys() {
+        List<Bytes> keys =
+                IntStream.range(0, 10).mapToObj(i -> Bytes.utf8("{tag}" + i)).toList();
+        store.transact(tx -> keys.stream().allMatch(key -> put(tx, key, true)));
+        KeyRange<Bytes, VersionedValue> partition = store.partition(Bytes.utf8("{tag}"));
+
+        assertThat(partition.from(keys.get(1)).to(keys.get(8)).delete()).isEqualTo(8);
+        assertThat(sample(20)).containsExactlyInAnyOrder(keys.get(0), keys.get(9));
+
+        partition.delete();
+        assertThat(sample(20)).isEmpty();
     }
 
     @Test
