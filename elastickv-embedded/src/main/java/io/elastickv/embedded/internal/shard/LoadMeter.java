@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.shard;
 
+import io.elastickv.api.internal.HiddenKeys;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -134,12 +135,12 @@ public final class LoadMeter {
         counters.ownWrite(slot, 1);
     }
 
-    /** Like {@link #wrote(int, byte[])}, but for several keys. */
+    /** Like {@link #wrote(int, byte[])}, but for several keys. An eviction mark is part of its key's write. */
     void wrote(int slot, List<byte[]> keys) {
-        counters.ownWrite(slot, keys.size());
-        HotSlots watched = hot;
-        if (watched != null && leading) {
-            keys.forEach(key -> watched.offer(slot, key));
+        for (byte[] key : keys) {
+            if (HiddenKeys.spaceOf(key) != HiddenKeys.MARK) {
+                wrote(slot, key);
+            }
         }
     }
 

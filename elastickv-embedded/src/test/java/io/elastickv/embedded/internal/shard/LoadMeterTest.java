@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.offset;
 import static org.assertj.core.api.Assertions.within;
 
+import io.elastickv.api.internal.EvictionMarks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -188,6 +189,20 @@ final class LoadMeterTest {
         now += SECOND - 7_000_000;
         assertThat(meter.roll(now, true).applyNanosPerSecond())
                 .isCloseTo(7_000_000 * (1 - Math.exp(-1 / 3.0)), within(1_000.0));
+    }
+
+    @Test
+    void anEvictionMarkIsNeitherAWriteNorAHotKey() {
+        meter.roll(now, true);
+        MeterReading reading = MeterReading.NONE;
+        for (int i = 0; i < 30; i++) {
+            for (int j = 0; j < 100; j++) {
+                meter.wrote(110, List.of(key("hot"), EvictionMarks.markOf(key("hot"))));
+            }
+            reading = second(meter, true);
+        }
+        assertThat(reading.writesPerSecond()).isCloseTo(100, offset(10.0));
+        assertThat(reading.hotKeys()).extracting(MeterReading.Key::key).containsExactly(key("hot"));
     }
 
     @Test
