@@ -77,9 +77,9 @@ public interface NodeInternals {
     }
 
     /**
-     * Lets a transaction commit even if the memory of a node is full. A full node refuses every transaction that writes
-     * a value, but removing an element from a collection rewrites the collection's head. Operations that remove or
-     * consume data therefore call this method, so that applications can still free memory.
+     * Lets a transaction commit even if the memory of a node is full. A full node refuses a transaction that makes the
+     * data grow, but consuming data can need a little memory at first. Operations that remove or consume data therefore
+     * call this method, so that applications can still free memory.
      */
     static void allowOnFullNode(Transaction transaction) {
         if (transaction instanceof InternalTransaction internal) {
