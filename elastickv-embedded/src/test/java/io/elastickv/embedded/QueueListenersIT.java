@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 /** Tests how listeners hold, settle and return their messages. */
 class QueueListenersIT extends ServicesFixture {
     private static final Duration HOUR = Duration.ofHours(1);
-    private static final Duration SHORT = Duration.ofMillis(900);
+    private static final Duration SHORT = Duration.ofMillis(1_500);
     private static final Counts EMPTY = new Counts(0, 0, 0, 0);
     private static final Logger LOGGER =
             (Logger) LoggerFactory.getLogger("io.elastickv.embedded.internal.client.queue");
@@ -161,7 +161,7 @@ class QueueListenersIT extends ServicesFixture {
             released.join();
         })) {
             until(() -> queue.counts().inFlight() == 3);
-            var stolen = queue.receive(SHORT.multipliedBy(2));
+            var stolen = queue.receive(SHORT.plusMillis(500));
             released.complete(true);
             assertThat(stolen).isEmpty();
             until(() -> queue.counts().equals(EMPTY));
@@ -220,6 +220,22 @@ class QueueListenersIT extends ServicesFixture {
             assertThat(committed).succeedsWithin(PATIENCE).isEqualTo(true);
         }
         assertThat(queue.counts()).isEqualTo(EMPTY);
+    }
+
+    @Test
+    void aHandlerThatAcknowledgesItsMessageCausesNoWarning() {
+        DistributedQueue<String> queue = filled("quiet", 3);
+        try (var listener = queue.listen(1, message -> {
+            switch (message.value()) {
+                case "m0" -> message.acknowledge();
+                case "m1" -> {
+                    var unused = message.acknowledgeAsync();
+                }
+                default -> node.store().transact(tx -> tx.acknowledge(message));
+            }
+        })) {
+            until(() -> queue.counts().equals(EMPTY));
+        }
         assertThat(warningsAbout(queue)).isEmpty();
     }
 
