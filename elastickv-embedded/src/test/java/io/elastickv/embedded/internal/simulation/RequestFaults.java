@@ -5,7 +5,9 @@ import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -26,6 +28,9 @@ final class RequestFaults {
     private @Nullable String busyQueue;
     private final Set<ProcessScheduler> lastRefused = new HashSet<>();
 
+    /** The deadlines of the function calls that were sent during the faults and have not ended. */
+    private final List<Long> callDeadlines = new ArrayList<>();
+
     RequestFaults(ServiceRun run, SplittableRandom random) {
         this.run = run;
         this.random = random;
@@ -40,14 +45,44 @@ final class RequestFaults {
         busyQueue = queue;
     }
 
+    /**
+     * Describes a function call that may have been lost during the faults and has not timed out yet, or returns null. A
+     * node sends one call per queue at a time, so such a call still holds up the node's later operations on the queue.
+     */
+    @Nullable
+    String lostCall() {
+        long now = run.simulation.time.now();
+        return callDeadlines.stream().anyMatch(deadline -> deadline >= now) ? "a lost call has not timed out" : null;
+    }
+
+    private RpcCallback track(long timeoutNanos, RpcCallback callback) {
+        Long deadline = run.simulation.time.now() + timeoutNanos;
+        callDeadlines.add(deadline);
+        return new RpcCallback() {
+            @Override
+            public void success(ByteBuffer answer) {
+                callDeadlines.remove(deadline);
+                callback.success(answer);
+            }
+
+            @Override
+            public void failure(RpcFailure failure) {
+                callDeadlines.remove(deadline);
+                callback.failure(failure);
+            }
+        };
+    }
+
     /** Sends a request through {@code network}, or fails the request. */
     void send(
             ProcessScheduler caller,
             int method,
             byte[] payload,
             long timeoutNanos,
-            RpcCallback callback,
+            RpcCallback receiver,
             Consumer<RpcCallback> network) {
+        boolean tracked = method == RpcMethods.CALL_FUNCTION && run.plan.hasMessages() && run.simulation.clientsActive;
+        RpcCallback callback = tracked ? track(timeoutNanos, receiver) : receiver;
         if (isForBusyQueue(method, payload) && !lastRefused.remove(caller) && random.nextInt(3) == 0) {
             lastRefused.add(caller);
             refuse(caller, method, callback);

@@ -164,6 +164,7 @@ final class ServiceRun {
 
     /** Checks that the services work on the settled cluster and leave nothing behind, and checks the histories. */
     void finish() {
+        await(requestFaults::lostCall);
         await(leftovers::ofTransactions);
         await(() -> clients().stream().allMatch(ClientLayer::isUpgraded) ? null : "a node is not upgraded");
         healthy = true;
