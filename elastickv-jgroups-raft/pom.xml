@@ -150,6 +150,7 @@
                         <include>io/elastickv/embedded/NodeStatisticsIT.java</include>
                         <include>io/elastickv/embedded/OffHeapRangesIT.java</include>
                         <include>io/elastickv/embedded/OffHeapStoreIT.java</include>
+                        <include>io/elastickv/embedded/QueueJobsIT.java</include>
                         <include>io/elastickv/embedded/SessionsIT.java</include>
                         <include>io/elastickv/embedded/SnapshotMemoryIT.java</include>
                         <include>io/elastickv/embedded/TransactionsIT.java</include>
