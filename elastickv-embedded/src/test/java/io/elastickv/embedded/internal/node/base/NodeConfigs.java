@@ -19,6 +19,11 @@ public final class NodeConfigs {
      * Returns the configuration of a single-node cluster with its data in {@code directory} and no placement driver.
      */
     public static NodeConfig of(String name, Path directory, StorageEngine storage) {
+        return of(name, directory, storage, false);
+    }
+
+    /** Like {@link #of(String, Path, StorageEngine)}, but the operator may have accepted data loss. */
+    public static NodeConfig of(String name, Path directory, StorageEngine storage, boolean acceptMemoryLoss) {
         return new NodeConfig(
                 name,
                 new NodeConfig.Network(
@@ -33,7 +38,7 @@ public final class NodeConfigs {
                         Durability.FSYNC,
                         storage,
                         null,
-                        false,
+                        acceptMemoryLoss,
                         1 << 20,
                         CheckpointPolicy.DEFAULT,
                         NodeConfig.DEFAULT_SNAPSHOT_BYTES_PER_SECOND,

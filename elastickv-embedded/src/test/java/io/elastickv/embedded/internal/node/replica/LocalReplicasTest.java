@@ -56,6 +56,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests which replicas a node opens at startup, and how it handles concurrent splits, membership changes and failures.
@@ -91,7 +93,7 @@ final class LocalReplicasTest {
         layout = new ClusterLayout(List.of(new Member(SELF, "127.0.0.1", 1, directory.nodeId())), 1, 1);
         alone = Configuration.of(
                 List.of(MemberId.of(SELF, ReplicaKey.initial(directory.nodeId()).text())));
-        NodeConfig config = NodeConfigs.of(SELF, path, StorageEngine.HEAP);
+        NodeConfig config = NodeConfigs.of(SELF, path, StorageEngine.HEAP, /* acceptMemoryLoss= */ true);
         log = NodeLog.open(NodeLogOptions.of(directory.wal(), SELF));
         threads = new NodeThreads(SELF, () -> false);
         ClusterChannel channel = new ClusterChannel(
@@ -350,6 +352,36 @@ final class LocalReplicasTest {
         });
         // The replica becomes the leader before it has applied its log.
         Awaitility.await().until(() -> hosts.get(PARENT).stateMachine().logTimeMillis() == 77);
+    }
+
+    /** The group has a second member that never answers, so the reopened replica cannot rejoin on its own. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aReopenedReplicaAcceptsDataLossOnlyIfItHadNotRejoined(boolean rejoined) {
+        directory.saveReplicas(HeldReplicas.initial(layout, SELF, directory.nodeId()));
+        Configuration two = new Configuration(2, List.of(alone.members().get(0), "b@b"), List.of());
+        write(batch -> batch.add(PARENT, new HardState(1, null))
+                .add(PARENT, new LogEntry(1, 1, EntryKind.CONFIGURATION, two.encode())));
+        recovered = replicas.recover(layout, true);
+        loop.start();
+        ShardHost first = host(PARENT);
+        byte[] time = CommandCodec.encode(Envelope.of(new Command.AdvanceTime(77)));
+        List<LogEntry> entries = List.of(new LogEntry(2, 2, EntryKind.COMMAND, time));
+        long commitIndex = rejoined ? 2 : 1;
+        replicas.start(
+                first, group -> group.receive("b@b", new RaftMessage.AppendRequest(2, 1, 1, commitIndex, 0, entries)));
+        Awaitility.await().until(() -> first.group().status().appliedIndex() == commitIndex);
+        loop.execute(() -> FailedGroups.fail(first.group()));
+        Awaitility.await().until(() -> first.group().status().failed());
+
+        replicas.reopenFailed();
+        nanos += 1_000_000_000L;
+        replicas.reopenFailed();
+        Awaitility.await("another one").until(() -> hosts.get(PARENT) != first);
+
+        assertThat(CompletableFuture.supplyAsync(hosts.get(PARENT).group()::acceptsLoss, loop)
+                        .join())
+                .isEqualTo(!rejoined);
     }
 
     /**
