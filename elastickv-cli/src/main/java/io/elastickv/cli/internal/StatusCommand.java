@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -122,8 +123,10 @@ final class StatusCommand implements Callable<Integer> {
                 "REDIS");
         for (NodeInfo node : cluster.nodes()) {
             Optional<NodeLoadInfo> load = loads == null ? Optional.empty() : loads.node(node.name());
-            String redis = node.attributes()
-                    .getOrDefault("redis.address", node.attributes().getOrDefault("redis.tls-address", ""));
+            String redis = Stream.of("redis.address", "redis.tls-address", "redis.standalone-address")
+                    .flatMap(name -> Stream.ofNullable(node.attributes().get(name)))
+                    .findFirst()
+                    .orElse("");
             table.row(
                     node.name().equals(cluster.localNode()) ? node.name() + " (this client)" : node.name(),
                     node.address(),
