@@ -36,8 +36,8 @@ final class AdapterSettings {
     private static final int MAX_STRING_BYTES = Limits.MAX_VALUE_BYTES + 64 * 1024;
     private static final long MIB = 1 << 20;
 
-    /** A running command needs up to 512 bytes for each key. */
-    private static final int MAX_ARGUMENTS = (int) Math.min(RequestParser.MAX_ARGUMENTS, HeapLimits.FREE_BYTES / 512);
+    /** A running command needs up to 256 bytes for each argument that is not a key. */
+    private static final int MAX_ARGUMENTS = (int) Math.min(RequestParser.MAX_ARGUMENTS, HeapLimits.FREE_BYTES / 256);
 
     /** Every heap allows one string of the maximum length. */
     private static final long MAX_REQUEST_BYTES = Math.min(64 * MIB, Math.max(17 * MIB, HeapLimits.FREE_BYTES / 4));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.embedded.StorageEngine;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
@@ -129,6 +130,33 @@ class RedisManyClientsIT {
     }
 
     @Test
+    void argumentsWhoseCopiesWouldFillTheHeapAreRefused() throws IOException {
+        try (RawClient client = new RawClient(port)) {
+            String element = MEGABYTE.repeat(15);
+            assertThat(client.command("HSET", "hash", "field", element)).startsWith("-ERR request too large");
+            assertThat(client.command("RPUSH", "list", element)).startsWith("-ERR request too large");
+            client.inline("MULTI");
+            for (int i = 0; i < 13; i++) {
+                assertThat(client.command("SET", "part" + i, MEGABYTE)).isEqualTo("+QUEUED\r\n");
+            }
+            assertThat(client.inline("EXEC")).startsWith("-ERR request too large");
+            assertThat(client.inline("EXISTS hash list part0")).isEqualTo(":0\r\n");
+        }
+    }
+
+    @Test
+    void aCommandMayHaveMoreElementsThanKeys() throws IOException {
+        try (RawClient client = new RawClient(port)) {
+            String[] command = new String[150_000];
+            Arrays.fill(command, "absent");
+            command[0] = "SREM";
+            assertThat(client.command(command)).isEqualTo(":0\r\n");
+            command[0] = "DEL";
+            assertThat(client.command(command)).contains("heap allows 131072 keys");
+        }
+    }
+
+    @Test
     void openTransactionsOfAllClientsShareALimit() throws IOException {
         List<RawClient> clients = new ArrayList<>();
         try {
@@ -162,7 +190,7 @@ class RedisManyClientsIT {
             // The reply to PING shows that the adapter has read the header behind it.
             stalled.send("PING\r\n*2\r\n$4\r\nECHO\r\n$16000000\r\n");
             assertThat(stalled.reply()).isEqualTo("+PONG\r\n");
-            assertThat(other.command("SET", "written", MEGABYTE)).isEqualTo("+OK\r\n");
+            assertThat(other.command("SET", "written", MEGABYTE.repeat(5))).isEqualTo("+OK\r\n");
             assertThat(stalled.rest()).isEmpty();
         }
     }

@@ -289,6 +289,10 @@ public final class CommandRunner {
 
     private CompletableFuture<Reply> submit(
             Request request, List<Bytes> keys, TransactionLimiter queue, long replyBytes) {
+        Reply refusal = RequestSizes.refusalOf(table, request, keys.size());
+        if (refusal != null) {
+            return CompletableFuture.completedFuture(refusal);
+        }
         Bytes argument = supportsCollections() ? request.encode() : null;
         long keyBytes = 0;
         for (Bytes key : keys) {

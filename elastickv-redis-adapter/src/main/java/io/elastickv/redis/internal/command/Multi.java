@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Limits;
+import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.resp.RequestParser;
 import java.util.ArrayList;
@@ -22,9 +23,9 @@ public final class Multi {
      * more space in memory than on the network. The limit is therefore reached at about 200,000 small commands.
      *
      * <p>The total size of a transaction's writes is limited separately, to half of this constant. The writes go to the
-     * store as one atomic batch, and the store accepts no larger batch.
+     * store as one atomic batch, and the store accepts no larger batch. A small heap lowers the limit.
      */
-    static final long MAX_BYTES = 2L * Limits.MAX_BATCH_BYTES;
+    static final long MAX_BYTES = Math.min(2L * Limits.MAX_BATCH_BYTES, HeapLimits.FREE_BYTES / 64 * 15);
 
     /** The maximum number of queued commands that run outside the store's transaction, such as {@code DBSIZE}. */
     private static final int MAX_SEPARATE_COMMANDS = 100;

@@ -12,10 +12,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Commands that are arriving or running free their memory soon, so a connection waits if they exceed their limit. A
  * connection that has many bytes of unfinished commands waits for its own commands. A large command that does not fit
  * waits before its arguments are read. One connection at a time holds the <em>turn</em> and may exceed the limit, so
- * half-received commands cannot block each other.
+ * half-received commands cannot block each other. The command that is arriving on that connection takes no room from
+ * the other connections, because its client may send slowly.
  *
  * <p>Other memory is <em>kept</em> for as long as the client wants, such as a subscription or an open transaction.
- * Waiting would not help, so a command is refused if the kept memory would exceed its separate limit.
+ * Waiting would not help, so a command is refused if the kept memory would exceed its separate limit. One connection
+ * may keep twice that limit while the others keep little.
  */
 public final class RequestMemory {
     /** A connection's bytes are counted in steps of this size, so that small commands change no shared state. */
@@ -126,7 +128,7 @@ public final class RequestMemory {
         /** Sets the memory that the connection keeps. */
         public void keep(long total) {
             if (total != keptBytes) {
-                totalKeptBytes.addAndGet(total - keptBytes);
+                totalKeptBytes.addAndGet(sharedPart(total) - sharedPart(keptBytes));
                 keptBytes = total;
             }
         }
@@ -134,7 +136,13 @@ public final class RequestMemory {
         /** Returns whether the connection may keep more memory. The last eighth is for connections that keep little. */
         public boolean mayKeep(long more) {
             long limit = keptBytes + more <= STEP_BYTES ? maxKeptBytes : maxKeptBytes - maxKeptBytes / 8;
-            return totalKeptBytes.get() + more <= limit;
+            return keptBytes + more <= 2 * maxKeptBytes
+                    && totalKeptBytes.get() - sharedPart(keptBytes) + sharedPart(keptBytes + more) <= limit;
+        }
+
+        /** Returns the part of a connection's kept memory that counts in the total. Two such maximums do not fit. */
+        private long sharedPart(long kept) {
+            return Math.min(kept, maxKeptBytes - maxKeptBytes / 4);
         }
     }
 
@@ -157,11 +165,12 @@ public final class RequestMemory {
 
     private boolean tryReserve(Account account, long bytes) {
         long more = bytes - account.arrivingBytes;
-        if (totalBytes.get() + more > maxBytes) {
-            if (turn != null && turn != account) {
-                return false;
-            }
+        long excess = totalBytes.get() + more - maxBytes;
+        Account holder = turn;
+        if (excess > 0 && holder == null) {
             turn = account;
+        } else if (holder != null && holder != account && excess > holder.arrivingBytes) {
+            return false;
         }
         totalBytes.addAndGet(more);
         account.arrivingBytes = bytes;
@@ -182,13 +191,12 @@ public final class RequestMemory {
             turn = null;
         }
         for (Iterator<Account> queue = waiting.iterator(); queue.hasNext(); ) {
-            Account first = queue.next();
-            if (!tryReserve(first, first.wantedBytes)) {
-                return;
+            Account next = queue.next();
+            if (tryReserve(next, next.wantedBytes)) {
+                queue.remove();
+                next.wantedBytes = 0;
+                next.resume.run();
             }
-            queue.remove();
-            first.wantedBytes = 0;
-            first.resume.run();
         }
     }
 }

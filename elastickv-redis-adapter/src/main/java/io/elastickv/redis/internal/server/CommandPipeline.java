@@ -14,6 +14,7 @@ import io.elastickv.redis.internal.command.Exec;
 import io.elastickv.redis.internal.command.Handler;
 import io.elastickv.redis.internal.command.Lookups;
 import io.elastickv.redis.internal.command.Permissions;
+import io.elastickv.redis.internal.command.RequestSizes;
 import io.elastickv.redis.internal.command.Statistics;
 import io.elastickv.redis.internal.memory.RequestMemory;
 import io.elastickv.redis.internal.resp.Replies;
@@ -240,6 +241,7 @@ final class CommandPipeline {
             Permissions.check(client, spec, arguments);
             client.subscriber().checkAllowed(spec);
             Bytes[] keys = spec.keysOf(call);
+            RequestSizes.checkKeys(keys.length);
             kept.check(kept.of(spec, call));
             if (client.multi().takes(spec)) {
                 client.multi().add(spec, call, call.requestBytes());

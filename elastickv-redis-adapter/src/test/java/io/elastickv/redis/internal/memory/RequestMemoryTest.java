@@ -43,18 +43,40 @@ class RequestMemoryTest {
         assertThat(first.mayReceive(2 * MIB)).isTrue();
         assertThat(second.mayReceive(2 * MIB)).isTrue();
         assertThat(first.mayReceive(3 * MIB)).isTrue();
-        assertThat(second.mayReceive(3 * MIB)).isFalse();
+        assertThat(second.mayReceive(5 * MIB)).isFalse();
         assertThat(first.mayReceive(9 * MIB)).isTrue();
 
         first.received();
-        assertThat(second.mayReceive(3 * MIB)).isTrue();
+        assertThat(second.mayReceive(5 * MIB)).isTrue();
+    }
+
+    @Test
+    void aLargeCommandThatArrivesSlowlyDoesNotDelayCommandsThatFit() {
+        assertThat(account("slow").mayReceive(10 * MIB)).isTrue();
+        assertThat(account("large").mayReceive(10 * MIB)).isFalse();
+        RequestMemory.Account first = account("first");
+        assertThat(first.mayReceive(3 * MIB)).isTrue();
+        assertThat(account("second").mayReceive(3 * MIB)).isFalse();
+
+        first.received();
+        assertThat(resumed).containsExactly("second");
+    }
+
+    @Test
+    void oneClientAtATimeMayKeepTwiceTheLimit() {
+        RequestMemory.Account first = account("first");
+        account("small").keep(100_000);
+        assertThat(first.mayKeep(16 * MIB)).isTrue();
+        first.keep(16 * MIB);
+        assertThat(first.mayKeep(1)).isFalse();
+        assertThat(account("second").mayKeep(16 * MIB)).isFalse();
     }
 
     @Test
     void aClientThatKeepsMuchLeavesRoomForSmallTransactions() {
         RequestMemory.Account greedy = account("greedy");
-        greedy.keep(7 * MIB);
-        assertThat(greedy.mayKeep(1000)).isFalse();
+        greedy.keep(16 * MIB);
+        account("other").keep(MIB);
         assertThat(account("large").mayKeep(100_000)).isFalse();
         assertThat(account("small").mayKeep(1000)).isTrue();
 
