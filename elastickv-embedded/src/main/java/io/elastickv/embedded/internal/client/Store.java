@@ -288,10 +288,22 @@ public final class Store {
 
     /** Returns the local replica of the shard that owns a slot, or null if this node has none. */
     public @Nullable ShardStateMachine localReplica(int slot) {
-        RouteTable table = router.table();
-        ShardEndpoint local =
-                table == null ? null : router.endpoint(table.ofSlot(slot).id());
+        ShardEndpoint local = localEndpoint(slot);
         return local == null ? null : local.stateMachine();
+    }
+
+    /**
+     * Returns the milliseconds by which the clock of a slot's shard is ahead of this node's wall clock, for example
+     * because an earlier leader's clock was wrong. Returns 0 if this node has no replica of the shard.
+     */
+    public long clockAheadMillis(int slot) {
+        ShardEndpoint local = localEndpoint(slot);
+        return local == null ? 0 : local.group().clockAheadMillis();
+    }
+
+    private @Nullable ShardEndpoint localEndpoint(int slot) {
+        RouteTable table = router.table();
+        return table == null ? null : router.endpoint(table.ofSlot(slot).id());
     }
 
     /** Sends a range query to the shard that owns the query's slot. */

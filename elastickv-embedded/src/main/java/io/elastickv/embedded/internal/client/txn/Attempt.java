@@ -91,12 +91,15 @@ final class Attempt implements AutoCloseable {
 
     /**
      * Returns the time as reported by the leader of the key's shard. If that leader has reported no time, returns this
-     * node's time. If {@link #measureLeaderClock} has measured a clock difference, this node's time is first corrected
-     * by that difference.
+     * node's time, corrected by the difference that {@link #measureLeaderClock} has measured, or else by the difference
+     * that the local replica knows. Without the correction, attempts that read locally would use another clock than
+     * attempts that ask the leader.
      */
     long leaderMillis(Bytes key) {
         long reported = draft.reads.leaderMillis(key);
-        return reported != 0 ? reported : wallMillis() + leaderClockOffset.orElse(0);
+        return reported != 0
+                ? reported
+                : wallMillis() + leaderClockOffset.orElseGet(() -> store.clockAheadMillis(KeySlot.of(key)));
     }
 
     /**
