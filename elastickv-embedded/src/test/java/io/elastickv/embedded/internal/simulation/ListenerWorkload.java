@@ -12,7 +12,6 @@ import io.elastickv.embedded.internal.common.Futures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
@@ -22,8 +21,7 @@ import org.jspecify.annotations.Nullable;
  * faults, no job may be lost, and a job may be done twice only after a warning or the end of a process.
  *
  * <p>The run ends with a round of jobs on a healthy cluster, which only refuses some requests. In that round, every job
- * must be done exactly once, and every delivery must reach the application. These two checks are skipped if the clocks
- * differ by more than an extension covers, because a wrong clock can end a visibility timeout early.
+ * must be done exactly once, and every delivery must reach the application.
  */
 final class ListenerWorkload extends Workload {
     private static final String LOST = "listener loses a job";
@@ -72,7 +70,6 @@ final class ListenerWorkload extends Workload {
     private final List<Open> listeners = new ArrayList<>();
     private @Nullable ClientLayer finalClient;
     private boolean lastRoundBegan;
-    private boolean clocksAgree;
     private boolean counting;
     private boolean drained;
 
@@ -143,7 +140,7 @@ final class ListenerWorkload extends Workload {
         run.trace(() -> client + " handles delivery " + message.deliveries() + " of job " + message.value());
         boolean first = ++job.attempts == 1;
         // The listener may have returned a message while the codec was failing, so fewer deliveries are possible.
-        if (job.ofLastRound && clocksAgree && message.deliveries() > job.attempts) {
+        if (job.ofLastRound && message.deliveries() > job.attempts) {
             run.violated(
                     WASTED,
                     "attempt " + job.attempts + " at job " + message.value() + " is delivery " + message.deliveries());
@@ -208,10 +205,6 @@ final class ListenerWorkload extends Workload {
     /** Enqueues jobs for the open listeners and for a new listener, which is closed in the middle of its work. */
     private void beginLastRound() {
         lastRoundBegan = true;
-        LongSummaryStatistics offsets = run.simulation.nodes.stream()
-                .mapToLong(node -> node.wallOffsetMillis)
-                .summaryStatistics();
-        clocksAgree = offsets.getMax() - offsets.getMin() < VISIBILITY.toMillis() / 3 * 2;
         drained = false;
         ClientLayer client = anyOf(run.clients());
         listen(client);
@@ -245,7 +238,7 @@ final class ListenerWorkload extends Workload {
                 throw new Violation(LOST, name + " was deleted, but no handler has done the job");
             }
             long unexplained = job.completions.stream()
-                    .filter(each -> (job.ofLastRound && clocksAgree) || !isExplained(each))
+                    .filter(each -> job.ofLastRound || !isExplained(each))
                     .count();
             if (unexplained > 1) {
                 throw new Violation(REPEATED, name + " was done " + job.completions.size() + " times");
