@@ -26,6 +26,7 @@ final class Follower {
     private long unansweredSinceNanos;
     private @Nullable AppendResponse rejection;
     private boolean inDoubt;
+    private boolean askedForCommitted;
     private long leaseRequest;
     private long leaseMicros;
     private long grantedRequest;
@@ -46,6 +47,7 @@ final class Follower {
         unanswered = false;
         rejection = null;
         inDoubt = false;
+        askedForCommitted = false;
         leaseRequest = 0;
         grantedRequest = 0;
     }
@@ -137,11 +139,12 @@ final class Follower {
 
     /**
      * Checks that the local log matches the leader's log at {@code prevIndex}. A match at that index implies a match at
-     * all earlier indexes (Ongaro, 3.5). This method prepares a rejection of the request in two cases:
+     * all earlier indexes (Ongaro, 3.5). This method prepares a rejection of the request in these cases:
      *
      * <ul>
      *   <li>The local log has no entry at {@code prevIndex} yet.
      *   <li>The local entry at {@code prevIndex} is uncommitted and differs from the leader's entry.
+     *   <li>The local entry is committed and differs, but the sender may be a deposed leader.
      * </ul>
      */
     private boolean verifyPrefix(AppendRequest m) {
@@ -150,22 +153,25 @@ final class Follower {
             return true;
         }
         if (contradictsCommitted(m.prevIndex(), m.prevTerm(), m)) {
+            if (!askedForCommitted) {
+                // The leader may be unable to commit this entry without this member. Ask for its last committed entry,
+                // which can prove the conflict. Ask only once, because the leader would return to this entry at once.
+                askedForCommitted = true;
+                reject(m, m.commitIndex(), m.prevTerm());
+            }
             return false;
         }
         if (m.prevIndex() < s.log.firstIndex()) {
             return true; // The entry at prevIndex is compacted, so the request's entries are compared instead.
         }
         long hint = s.log.lastIndexNotAbove(Math.min(m.prevIndex() - 1, s.log.lastIndex()), m.prevTerm());
-        rejection = new AppendResponse(
-                s.election.term(),
-                leaderRound,
-                false,
-                ackableIndex(),
-                0,
-                m.prevIndex(),
-                hint,
-                Math.max(0, s.log.termAt(hint)));
+        reject(m, hint, Math.max(0, s.log.termAt(hint)));
         return false;
+    }
+
+    private void reject(AppendRequest m, long hintIndex, long hintTerm) {
+        rejection = new AppendResponse(
+                s.election.term(), leaderRound, false, ackableIndex(), 0, m.prevIndex(), hintIndex, hintTerm);
     }
 
     /**

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.embedded.internal.raft.core.RaftMessage.AppendRequest;
 import io.elastickv.embedded.internal.raft.core.RaftMessage.AppendResponse;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,6 +30,12 @@ class HistoryCheckTest {
     private void heartbeat() {
         c.pass(100);
         c.settle();
+    }
+
+    private void heartbeats(int count) {
+        for (int i = 0; i < count; i++) {
+            heartbeat();
+        }
     }
 
     /** Delivers an empty append request of term 3 from n2 to n3. */
@@ -92,9 +99,36 @@ class HistoryCheckTest {
         c.restartAcceptingLoss("n3");
 
         probe(8, 2, 7); // The sender may be a deposed leader.
+        AppendResponse response = (AppendResponse) c.take("n3", "n2").get(0).message();
+        assertThat(response.matched()).isFalse();
+        assertThat(response.rejectHintIndex()).isEqualTo(7);
+        probe(8, 2, 7);
         assertThat(c.take("n3", "n2")).isEmpty();
 
         assertThatThrownBy(() -> probe(8, 2, 8)).isInstanceOf(HistoryReplacedException.class);
+    }
+
+    @Test
+    void aRestartedFollowerFindsTheConflictEvenIfTheLeaderCannotCommitItsLastEntry() {
+        c.propose("n1", Collections.nCopies(100, "lost").toArray(String[]::new));
+        heartbeats(2);
+        c.compact("n3", 100);
+        c.crash("n3");
+        for (String name : List.of("n1", "n2")) {
+            c.loseMemory(name, 4);
+            c.restartAcceptingLoss(name);
+        }
+        c.campaign("n1");
+        heartbeats(100);
+        String leader = c.core("n1").role() == Role.LEADER ? "n1" : "n2";
+        assertThat(c.core(leader).commitIndex()).isEqualTo(5);
+        c.crash(leader.equals("n1") ? "n2" : "n1");
+        c.propose(leader, "uncommitted");
+        heartbeats(30);
+
+        c.restartAcceptingLoss("n3");
+
+        assertThatThrownBy(() -> heartbeats(300)).isInstanceOf(HistoryReplacedException.class);
     }
 
     @Test

@@ -170,7 +170,7 @@ class RaftSnapshotTest {
     }
 
     @Test
-    void aDeposedLeaderThatContradictsASnapshotGetsNoAnswer() {
+    void aDeposedLeaderThatContradictsASnapshotGetsNoAcknowledgement() {
         c.core("n3").step("n1", append(1, 0, 0, 0, entry(1, 1)));
         c.drain("n3");
         c.install("n3", 4, 1, configuration()); // Committed by the successor of n1.
@@ -179,7 +179,9 @@ class RaftSnapshotTest {
         c.core("n3").step("n1", append(2, 2, 1, 0, entry(3, 1), entry(4, 2), entry(5, 2)));
         c.drain("n3");
         assertThat(c.core("n3").lastIndex()).isEqualTo(4);
-        assertThat(c.take("n3", "n1")).isEmpty();
+        assertThat(c.take("n3", "n1"))
+                .map(mail -> ((RaftMessage.AppendResponse) mail.message()).matched())
+                .containsExactly(false);
     }
 
     @Test
