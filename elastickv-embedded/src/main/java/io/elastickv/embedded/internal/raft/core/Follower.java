@@ -220,7 +220,7 @@ final class Follower {
      */
     private boolean contradictsCommitted(long index, long term, AppendRequest m) {
         long compared = Math.max(index, s.log.firstIndex() - 1);
-        if (compared > s.commitIndex) {
+        if (compared > s.commitIndex || (compared > index && s.rules.takesCommittedForAgreed())) {
             return false;
         }
         long ownTerm = s.log.termAt(compared);

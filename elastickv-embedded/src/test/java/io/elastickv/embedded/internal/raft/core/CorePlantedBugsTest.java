@@ -31,7 +31,8 @@ class CorePlantedBugsTest {
             Broken.FOLLOWERS_CONFIRM_WITHOUT_A_MAJORITY, 966,
             Broken.ROUNDS_CONFIRMED_BY_EARLIER_ACKS, 803,
             Broken.VOTES_SENT_BEFORE_THEY_ARE_DURABLE, 517,
-            Broken.SUFFIX_KEPT_AFTER_A_SNAPSHOT_THAT_DOES_NOT_MATCH, 109);
+            Broken.SUFFIX_KEPT_AFTER_A_SNAPSHOT_THAT_DOES_NOT_MATCH, 109,
+            Broken.COMMITTED_TAKEN_FOR_AGREED, 108);
 
     enum Broken {
         /** The leader commits entries of earlier terms by counting replicas (Ongaro, figure 3.7). */
