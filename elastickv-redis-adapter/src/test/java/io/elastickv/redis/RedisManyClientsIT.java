@@ -112,6 +112,13 @@ class RedisManyClientsIT {
         assertThat(concurrently(2, i -> all)).allMatch(reply -> reply.startsWith("-ERR reply of more than"));
     }
 
+    @Test
+    void anMgetMayFillTheMemoryForReplies() throws Exception {
+        String some =
+                IntStream.range(0, 20).mapToObj(i -> " value" + i).collect(Collectors.joining("", "MGET", "\r\n"));
+        assertThat(concurrently(1, i -> some)).containsExactly("*20");
+    }
+
     /** A starved test can read so slowly that the adapter disconnects it, which also protects the heap. */
     @Test
     void concurrentReadsOfDifferentLargeValuesTakeTurns() throws Exception {

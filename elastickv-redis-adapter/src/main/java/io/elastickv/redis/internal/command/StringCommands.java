@@ -14,6 +14,7 @@ import io.elastickv.api.WriteResult;
 import io.elastickv.api.internal.collection.Head;
 import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.api.internal.collection.ValueType;
+import io.elastickv.redis.internal.memory.ReplyMemory;
 import io.elastickv.redis.internal.memory.WorkMemory;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
@@ -33,6 +34,9 @@ import java.util.function.Function;
 final class StringCommands {
 
     private static final PutOptions IF_ABSENT = PutOptions.defaults().when(Condition.absent());
+
+    /** The limit on the heap that the values of one {@code MGET} occupy. The reply does not copy the values. */
+    private static final long MAX_MGET_BYTES = Math.max(HeapLimits.PAGE_BYTES, ReplyMemory.HEAP.maxBytes());
 
     private final InstantSource clock;
 
@@ -316,12 +320,12 @@ final class StringCommands {
                         .exceptionallyCompose(failure -> memory.wasRefused()
                                 ? CompletableFuture.completedFuture(Optional.empty())
                                 : CompletableFuture.failedFuture(failure));
-        return work.start(HeapLimits.PAGE_BYTES, timeout, read)
+        return work.start(MAX_MGET_BYTES, timeout, read)
                 .thenCompose(found -> found.isPresent()
                         ? CompletableFuture.completedFuture(found)
-                        : work.startInTurn(HeapLimits.PAGE_BYTES, timeout, read))
+                        : work.startInTurn(MAX_MGET_BYTES, timeout, read))
                 .thenApply(found -> found.orElseThrow(() -> new CommandException(
-                        "ERR reply of more than " + HeapLimits.PAGE_BYTES + " bytes of heap: ask for fewer keys")));
+                        "ERR reply of more than " + MAX_MGET_BYTES + " bytes of heap: ask for fewer keys")));
     }
 
     private static Reply strings(List<Bytes> keys, Map<Bytes, VersionedValue> found) {
