@@ -68,7 +68,7 @@ final class JsonClasses {
      * @param exact whether the value must be preserved, rather than only its type
      * @param getter the getter that Jackson calls to read the field; present only if the getter's return type is the
      *     field's type
-     * @param accessor a method without parameters that has the field's name and type, such as {@code balance()}
+     * @param accessor a method without parameters that has the field's name, such as {@code balance()}
      */
     record State(
             Field field,
@@ -209,7 +209,7 @@ final class JsonClasses {
     private static @Nullable Method accessorOf(Field field) {
         return Stream.of(field.getDeclaringClass().getDeclaredMethods())
                 .filter(method -> method.getParameterCount() == 0
-                        && method.getReturnType() == field.getType()
+                        && method.getReturnType() != void.class
                         && !Modifier.isPrivate(method.getModifiers())
                         && !Modifier.isStatic(method.getModifiers())
                         && stem(method.getName()).equals(stem(field.getName()))

@@ -56,6 +56,7 @@ final class RoundTrip {
     }
 
     private final JsonClasses classes;
+    private final Set<Pair> checkedOwners = Collections.newSetFromMap(new IdentityHashMap<>());
     private final Deque<Pair> pending = new ArrayDeque<>();
     /**
      * The deserialized objects that have already been compared. The comparison can reach the same object twice only if
@@ -77,13 +78,26 @@ final class RoundTrip {
         while (!comparison.pending.isEmpty()) {
             Pair pair = comparison.pending.pop();
             String problem = comparison.compare(pair);
-            if (problem != null && pair.internal != null) {
+            if (problem != null && pair.internal != null && comparison.isHidden(pair)) {
                 classes.warnOfLostField(pair.internal);
             } else if (problem != null) {
                 return Optional.of(pair.path() + " " + problem);
             }
         }
         return Optional.empty();
+    }
+
+    /** Returns whether no getter shows the loss of an internal field, so that the copy has the original's JSON. */
+    private boolean isHidden(Pair lost) {
+        Pair owner = lost;
+        while (owner.internal != null && owner.parent != null) {
+            owner = owner.parent;
+        }
+        JacksonAdapter jackson = classes.jackson();
+        return !checkedOwners.add(owner)
+                || Objects.equals(
+                        jackson.text(Objects.requireNonNull(owner.original)),
+                        jackson.text(Objects.requireNonNull(owner.copy)));
     }
 
     /** Compares one pair and queues the parts of the two objects. Returns the problem, or null if there is none. */
@@ -213,13 +227,18 @@ final class RoundTrip {
         Object copied = FieldValues.ofCopy(state, original, copy);
         Object value = FieldValues.expected(classes, state, original, copy, copied);
         if (isSamePlainValue(value, copied)
-                || (isPlain(value) && isPlain(copied) && FieldValues.isEquivalent(field, original, copy))) {
+                || (exact && isPlain(value) && isPlain(copied) && FieldValues.isEquivalent(field, original, copy))) {
             return;
         }
         if (value instanceof Set && copied instanceof List<?> list && isAnyCollection(field.getType())) {
             copied = new LinkedHashSet<>(list);
         }
-        Field internal = pair.internal != null || !state.isInternal() ? pair.internal : field;
+        // If the class has its own equals, a field that Jackson does not write is compared only after equals has
+        // failed.
+        boolean mayBeCache = state.isInternal()
+                && (extendsJdkContainer(original)
+                        || !classes.of(original.getClass()).overridesEquals());
+        Field internal = pair.internal == null && mayBeCache ? field : pair.internal;
         pending.push(new Pair(value, copied, exact, pair, "." + field.getName(), internal));
     }
 

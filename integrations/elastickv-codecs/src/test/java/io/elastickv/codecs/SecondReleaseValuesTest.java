@@ -16,6 +16,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -273,6 +274,57 @@ final class SecondReleaseValuesTest {
         wallet.balance = 5;
         assertThatThrownBy(() -> codecOf(wallet).encode(wallet)).hasMessageContaining("value.balance");
         assertThatThrownBy(() -> Codecs.json(Card.class).encode(new Card())).hasMessageContaining("value.number");
+    }
+
+    /** Has a private field that {@code equals} compares. */
+    public static final class Seat {
+        public int row;
+        private int number = 0;
+
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Seat seat && seat.row == row && seat.number == number;
+        }
+
+        @Override
+        public int hashCode() {
+            return row;
+        }
+    }
+
+    /** Has a private field that a getter shows under another name. */
+    public static final class Invoice {
+        private long cents = 0;
+
+        public BigDecimal getTotal() {
+            return BigDecimal.valueOf(cents, 2);
+        }
+    }
+
+    /** Has a private field whose accessor has another type. */
+    public static final class Member {
+        public int id;
+        private String nickname = "";
+
+        public Optional<String> nickname() {
+            return Optional.of(nickname);
+        }
+    }
+
+    static Stream<Arguments> privateData() {
+        Seat seat = new Seat();
+        seat.number = 7;
+        Invoice invoice = new Invoice();
+        invoice.cents = 1250;
+        Member member = new Member();
+        member.nickname = "ann";
+        return Stream.of(arguments(seat, "number"), arguments(invoice, "cents"), arguments(member, "nickname"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("privateData")
+    void aPrivateFieldWhoseLossCanBeSeenIsNotTakenForACache(Object value, String field) {
+        assertThatThrownBy(() -> codecOf(value).encode(value)).hasMessageContaining("value." + field);
     }
 
     private static Bytes json(String singleQuoted) {
