@@ -2,6 +2,8 @@ package io.elastickv.cli.internal;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Splits a line of the console or of an argument file into words, which spaces and tabs separate.
@@ -10,8 +12,12 @@ import java.util.List;
  * are kept, and spaces between a pair of them do not end the word, so that {@code {"a":"b c"}} is one word. A word that
  * starts with a quotation mark loses its enclosing marks. Only inside enclosing double quotes does a backslash escape a
  * double quote or another backslash, as in a shell.
+ *
+ * <p>The value of an option may be quoted too, as in {@code --prefix="a b"}. No word after {@code --} is an option.
  */
 final class Words {
+
+    private static final Pattern OPTION = Pattern.compile("--[a-z][a-z-]*=(?=[\"'])");
 
     private Words() {}
 
@@ -22,12 +28,15 @@ final class Words {
      */
     static List<String> of(String line) {
         List<String> words = new ArrayList<>();
+        Matcher option = OPTION.matcher(line);
         int position = 0;
         while (position < line.length()) {
             if (isSeparator(line.charAt(position))) {
                 position++;
             } else if (isQuote(line.charAt(position))) {
-                position = readQuoted(line, position, words);
+                position = readQuoted(line, position, "", words);
+            } else if (option.region(position, line.length()).lookingAt() && !words.contains("--")) {
+                position = readQuoted(line, option.end(), option.group(), words);
             } else {
                 position = readPlain(line, position, words);
             }
@@ -44,7 +53,7 @@ final class Words {
         return end;
     }
 
-    private static int readQuoted(String line, int start, List<String> words) {
+    private static int readQuoted(String line, int start, String prefix, List<String> words) {
         int close = closingQuote(line, start);
         if (close < 0) {
             throw new IllegalArgumentException("word " + (words.size() + 1) + " has no closing quotation mark; a word"
@@ -55,7 +64,7 @@ final class Words {
                     + " mark; enclose the whole word in double quotes, and write \\\" for a double quote inside");
         }
         String inside = line.substring(start + 1, close);
-        words.add(line.charAt(start) == '"' ? inside.replaceAll("\\\\([\\\\\"])", "$1") : inside);
+        words.add(prefix + (line.charAt(start) == '"' ? inside.replaceAll("\\\\([\\\\\"])", "$1") : inside));
         return close + 1;
     }
 

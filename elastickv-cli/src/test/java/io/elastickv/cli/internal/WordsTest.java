@@ -18,6 +18,12 @@ class WordsTest {
     }
 
     @Test
+    void theValueOfAnOptionMayBeQuotedButAValueThatLooksLikeAnOptionIsKept() {
+        assertThat(Words.of("scan --prefix=\"a b\" --limit='5'")).containsExactly("scan", "--prefix=a b", "--limit=5");
+        assertThat(Words.of("put key -- --name=\"a\"")).containsExactly("put", "key", "--", "--name=\"a\"");
+    }
+
+    @Test
     void aBackslashEscapesOnlyInsideDoubleQuotes() {
         assertThat(Words.of("'a\\\\ \\' \"C:\\dir \\\"x\\\" \\\\\" ''"))
                 .containsExactly("a\\\\ \\", "C:\\dir \"x\" \\", "");
