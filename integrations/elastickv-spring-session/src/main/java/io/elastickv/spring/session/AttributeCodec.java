@@ -3,16 +3,22 @@ package io.elastickv.spring.session;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.CodecException;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.UnavailableException;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.io.InvalidClassException;
 import java.io.ObjectStreamConstants;
+import java.net.SocketException;
+import java.net.UnknownHostException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -39,6 +45,16 @@ final class AttributeCodec {
     private static final Pattern IN_JACKSON_MESSAGE =
             Pattern.compile("(?:resolve type id '|construct instance of `|value of type `|\\(class )" + CLASS_NAME);
 
+    /** The failures that say nothing about the attribute, as when a codec cannot reach the service that has its key. */
+    private static final List<Class<? extends Exception>> OUTAGES = List.of(
+            UnavailableException.class,
+            OverloadedException.class,
+            SocketException.class,
+            UnknownHostException.class,
+            InterruptedIOException.class,
+            InterruptedException.class,
+            TimeoutException.class);
+
     private final Codec<Object> codec;
     private final Set<String> reported = new HashSet<>();
     private volatile boolean failOnUnreadable;
@@ -62,7 +78,7 @@ final class AttributeCodec {
     /**
      * Returns the value of an attribute, or null if the value cannot be decoded.
      *
-     * @throws CodecException if the value cannot be decoded, and the repository is set to fail in that case
+     * @throws CodecException if the value cannot be decoded because of an outage, or the repository is set to fail
      */
     @Nullable
     Object decode(String name, Bytes bytes) {
@@ -87,14 +103,18 @@ final class AttributeCodec {
         String problem = "session attribute " + name
                 + type.map(found -> " (class " + found + ")").orElse("") + " cannot be read as " + codec.typeName()
                 + ": " + causes.stream().map(AttributeCodec::describe).collect(Collectors.joining(", caused by "));
-        if (failOnUnreadable) {
+        if (failOnUnreadable || causes.stream().anyMatch(AttributeCodec::isOutage)) {
             throw new CodecException("the " + problem);
         }
-        if (isFirstReport(type.orElse(name))) {
+        if (isFirstReport(type.orElse(name) + " " + describe(causes.get(causes.size() - 1)))) {
             LOG.warn("The " + problem + ". This instance drops the attribute from every session in which the attribute"
                     + " cannot be read, and logs this message only once. To keep such attributes across deployments,"
                     + " keep their classes compatible, for example with a fixed serialVersionUID.");
         }
+    }
+
+    private static boolean isOutage(Throwable cause) {
+        return OUTAGES.stream().anyMatch(outage -> outage.isInstance(cause));
     }
 
     private synchronized boolean isFirstReport(String subject) {

@@ -9,16 +9,20 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.CodecException;
 import io.elastickv.api.Codecs;
 import io.elastickv.embedded.LocalCluster;
 import java.io.IOException;
 import java.io.ObjectInputStream;
 import java.io.Serializable;
+import java.io.UncheckedIOException;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -200,5 +204,26 @@ class UnreadableAttributesIT {
                 })
                 .findById(login());
         assertThatThrownBy(() -> session.getAttribute("login")).isInstanceOf(OutOfMemoryError.class);
+    }
+
+    @Test
+    void anOutageOfAServiceThatTheCodecNeedsLogsNobodyOut() {
+        ElastickvSession session = deploy(stored -> {
+                    throw new UncheckedIOException(new ConnectException());
+                })
+                .findById(login());
+        assertThatThrownBy(() -> session.getAttribute("login"))
+                .isInstanceOf(CodecException.class)
+                .hasMessageContaining("ConnectException");
+    }
+
+    @Test
+    void anotherCauseForTheSameClassIsReportedToo() {
+        AtomicReference<UnaryOperator<String>> change = new AtomicReference<>(UnreadableAttributesIT::withOtherVersion);
+        ElastickvSessionRepository updated = deploy(stored -> change.get().apply(stored));
+        assertThat(updated.findById(login()).<Object>getAttribute("login")).isNull();
+        change.set(stored -> stored.replace("secret", "SECRET"));
+        assertThat(updated.findById(login()).<Object>getAttribute("login")).isNull();
+        assertThat(log.list).hasSize(2);
     }
 }
