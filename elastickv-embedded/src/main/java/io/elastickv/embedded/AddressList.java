@@ -27,7 +27,6 @@ final class AddressList {
     static List<PeerAddress> parse(String field, Collection<String> texts) {
         List<PeerAddress> parsed = new ArrayList<>();
         for (String text : texts) {
-            SettingChecks.resolved(field, text);
             for (String address : SEPARATORS.split(text)) {
                 if (!address.isEmpty()) {
                     parsed.add(parse(field, texts, address));
@@ -45,6 +44,7 @@ final class AddressList {
         try {
             return PeerAddress.parse(address);
         } catch (IllegalArgumentException e) {
+            texts.forEach(text -> SettingChecks.resolved(field, text));
             throw new IllegalArgumentException(field + " = " + texts + ": " + e.getMessage(), e);
         }
     }

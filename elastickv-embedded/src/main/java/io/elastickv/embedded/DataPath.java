@@ -60,11 +60,10 @@ final class DataPath {
 
     private static void refuseIfDataIsElsewhere(String node, Path directory) {
         Path absolute = directory.toAbsolutePath().normalize();
-        Set<Path> parents = new LinkedHashSet<>();
-        parents.add(directory.getFileSystem().getPath("").toAbsolutePath());
-        for (Path parent = absolute.getParent(); parent != null; parent = parent.getParent()) {
-            parents.add(parent);
-        }
+        Set<Path> parents = placesToSearch(
+                absolute,
+                directory.getFileSystem().getPath("").toAbsolutePath(),
+                Path.of(System.getProperty("java.io.tmpdir")).toAbsolutePath());
         Deque<Path> candidates = new ArrayDeque<>();
         parents.forEach(parent -> addSubdirectories(parent, DataPath::isLiteral, candidates));
         // The search is breadth-first and bounded, because other programs may keep large trees under such a name.
@@ -80,6 +79,20 @@ final class DataPath {
                 addSubdirectories(candidate, entry -> true, candidates);
             }
         }
+    }
+
+    /** Returns the directories in which an earlier start may have created a literal name. */
+    static Set<Path> placesToSearch(Path directory, Path working, Path temporary) {
+        Set<Path> places = new LinkedHashSet<>();
+        places.add(working);
+        for (Path parent = directory.getParent(); parent != null; parent = parent.getParent()) {
+            places.add(parent);
+        }
+        if (directory.startsWith(temporary)) {
+            // The node of a test does not continue the data that a node of the same name has left elsewhere.
+            places.removeIf(place -> !place.startsWith(temporary) || place.equals(temporary));
+        }
+        return places;
     }
 
     private static void addSubdirectories(Path parent, DirectoryStream.Filter<Path> filter, Deque<Path> candidates) {

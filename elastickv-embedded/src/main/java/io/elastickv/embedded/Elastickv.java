@@ -238,10 +238,13 @@ public final class Elastickv {
      */
     public Elastickv dns(String... names) {
         List<String> checked = List.of(names);
-        if (AddressList.parse("dns", checked).isEmpty()) {
+        List<PeerAddress> parsed = AddressList.parse("dns", checked);
+        if (parsed.isEmpty()) {
             throw new IllegalArgumentException("dns = []: no DNS name was given; pass at least one name:port");
         }
-        return discovery(() -> checked);
+        discovery(() -> checked);
+        network.dns = parsed;
+        return this;
     }
 
     /**
@@ -257,6 +260,7 @@ public final class Elastickv {
      */
     public Elastickv discovery(Discovery source) {
         network.discovery = Objects.requireNonNull(source, "discovery");
+        network.dns = List.of();
         return this;
     }
 

@@ -1,6 +1,8 @@
 package io.elastickv.embedded;
 
+import io.elastickv.api.internal.Placeholders;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.directory.DataDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.PeerAddress;
@@ -8,11 +10,16 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Holds and validates the network settings of the {@link Elastickv} builder. */
 final class NetworkSettings {
+    private static final Logger LOG = LoggerFactory.getLogger(NetworkSettings.class);
+
     @Nullable
     String host;
 
@@ -23,6 +30,7 @@ final class NetworkSettings {
 
     List<PeerAddress> seeds = List.of();
     List<PeerAddress> join = List.of();
+    List<PeerAddress> dns = List.of();
 
     @Nullable
     Discovery discovery;
@@ -43,7 +51,7 @@ final class NetworkSettings {
      */
     NodeConfig.Network check(@Nullable Path directory) {
         boolean storageless = directory == null;
-        SettingChecks.resolved("founder", founder);
+        checkContactsAreResolved(directory);
         SettingChecks.resolved("bindAddress", bindAddress == null ? null : bindAddress.host());
         PeerAddress address = address(storageless);
         if (directory != null) {
@@ -83,6 +91,29 @@ final class NetworkSettings {
                 tls == null ? null : tls.policy(),
                 probePort,
                 linkFilter);
+    }
+
+    /**
+     * Refuses a placeholder in the settings through which the node finds its cluster. A node that can do without the
+     * setting only logs a warning: a member knows its peers, and a storage-less node needs just one address.
+     */
+    private void checkContactsAreResolved(@Nullable Path directory) {
+        boolean dispensable = directory != null
+                ? DataDirectory.hasNode(directory)
+                : Stream.of(seeds, join, dns).flatMap(List::stream).anyMatch(one -> !Placeholders.occursIn(one.host()));
+        BiConsumer<String, String> check = dispensable ? NetworkSettings::warnOfPlaceholder : SettingChecks::resolved;
+        seeds.forEach(one -> check.accept("seeds", one.host()));
+        join.forEach(one -> check.accept("join", one.host()));
+        dns.forEach(one -> check.accept("dns", one.host()));
+        if (founder != null) {
+            check.accept("founder", founder);
+        }
+    }
+
+    private static void warnOfPlaceholder(String field, String value) {
+        if (Placeholders.occursIn(value)) {
+            LOG.warn("{} = {}: the value contains an unresolved placeholder. Define the variable.", field, value);
+        }
     }
 
     /** Returns whether a host of this node, or a source of other nodes' addresses, has been set. */

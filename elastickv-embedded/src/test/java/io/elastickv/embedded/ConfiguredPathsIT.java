@@ -3,6 +3,7 @@ package io.elastickv.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.api.Bytes;
@@ -91,6 +92,25 @@ class ConfiguredPathsIT {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"~backup.tmp", "'26 backup", "file:1"})
+    void onlyTheStartOfAPathCanBeAHomeDirectoryAQuotationMarkOrAUrl(String name) {
+        assertThat(ConfiguredPaths.resolve("file", root.resolve(name))).isEqualTo(root.resolve(name));
+    }
+
+    @Test
+    void aNodeThatCanDoWithoutAContactAcceptsItsPlaceholder() {
+        NetworkSettings settings = new NetworkSettings();
+        settings.host = "127.0.0.1";
+        settings.join = AddressList.parse("join", List.of("${FIRST}:7801,127.0.0.1:7802"));
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> settings.check(root))
+                .withMessageContaining("unresolved placeholder");
+        assertThatNoException().as("storage-less").isThrownBy(() -> settings.check(null));
+        NodeDirectory.open(root, "n1").close();
+        assertThatNoException().as("restarted").isThrownBy(() -> settings.check(root));
+    }
+
     @Test
     void dataUnderALiteralNameStaysInUseUntilItIsMoved() throws IOException {
         Path literal = Files.createDirectories(root.resolve("${VOLUME}/kv"));
@@ -127,5 +147,15 @@ class ConfiguredPathsIT {
                 .isThrownBy(() -> DataPath.resolve("n1", root.resolve(intended)))
                 .withMessageContaining(root.resolve(literal).toString());
         assertThat(DataPath.resolve("n2", root.resolve(intended))).isEqualTo(root.resolve(intended));
+    }
+
+    @Test
+    void aNodeInATemporaryDirectoryIgnoresDataThatWasLeftElsewhere() {
+        Path working = root.resolve("project");
+        Path temporary = root.resolve("tmp");
+        assertThat(DataPath.placesToSearch(temporary.resolve("test/n1"), working, temporary))
+                .containsExactly(temporary.resolve("test"));
+        assertThat(DataPath.placesToSearch(root.resolve("volume/n1"), working, temporary))
+                .contains(working, root.resolve("volume"), root);
     }
 }

@@ -39,7 +39,7 @@ public final class ConfiguredPaths {
         while (existing != null && !Files.exists(existing)) {
             existing = existing.getParent();
         }
-        Optional<String> problem = problem(existing == null ? expanded : existing.relativize(expanded));
+        Optional<String> problem = existing == null ? problem(expanded) : placeholder(existing.relativize(expanded));
         if (problem.isPresent()) {
             throw new IllegalArgumentException(setting + " = " + path + ": " + problem.get());
         }
@@ -68,14 +68,9 @@ public final class ConfiguredPaths {
      */
     public static Optional<String> problem(Path path) {
         String text = path.toString();
-        boolean placeholder = Placeholders.occursIn(text.replace(File.separatorChar, '/'));
-        for (Path name : path) {
-            placeholder |= Placeholders.occursIn(name.toString())
-                    || VARIABLE.matcher(name.toString()).matches();
-        }
-        if (placeholder) {
-            return Optional.of("the path contains an unresolved placeholder; define the variable, or write the path"
-                    + " without it");
+        Optional<String> placeholder = placeholder(path);
+        if (placeholder.isPresent()) {
+            return placeholder;
         }
         // Java 17 sets user.home to "?" if the user has no entry in /etc/passwd, which is common in containers.
         if (text.startsWith(TILDE) || path.startsWith("?")) {
@@ -86,6 +81,18 @@ public final class ConfiguredPaths {
         }
         return URL.matcher(text).matches()
                 ? Optional.of("the setting takes a path in the file system, not a URL; write the path without a prefix")
+                : Optional.empty();
+    }
+
+    private static Optional<String> placeholder(Path path) {
+        boolean found = Placeholders.occursIn(path.toString().replace(File.separatorChar, '/'));
+        for (Path name : path) {
+            found |= Placeholders.occursIn(name.toString())
+                    || VARIABLE.matcher(name.toString()).matches();
+        }
+        return found
+                ? Optional.of("the path contains an unresolved placeholder; define the variable, or write the path"
+                        + " without it")
                 : Optional.empty();
     }
 }

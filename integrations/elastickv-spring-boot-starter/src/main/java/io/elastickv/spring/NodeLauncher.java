@@ -61,7 +61,7 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
             return startInsteadOfProduction();
         }
         if (!test) {
-            checkNamesAreResolved();
+            warnOfUnresolvedNames();
         }
         Elastickv builder = customize(properties.toBuilder());
         if (!builder.isUnconfigured()) {
@@ -87,18 +87,20 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
     }
 
     /**
-     * Refuses unresolved placeholders in the names under which features store their data. Spring Boot binds such text
-     * literally, whereas the environment reports it. The builder checks the node's own settings.
+     * Reports unresolved placeholders in the names under which features store their data. Spring Boot binds such text
+     * literally, whereas the environment reports it. A cluster may already have data under the literal name, so the
+     * start does not fail. The builder checks the node's own settings.
      */
-    private void checkNamesAreResolved() {
+    private void warnOfUnresolvedNames() {
         for (String property : List.of("session.map-name", "shedlock.map-name", "lock-registry.name")) {
             try {
                 environment.getProperty("elastickv." + property);
             } catch (IllegalArgumentException e) {
-                throw new IllegalArgumentException(
-                        property + " contains an unresolved placeholder; define the variable. To keep data that is"
-                                + " stored under the literal name, escape the placeholder with a backslash",
-                        e);
+                LOG.warn(
+                        "The property elastickv.{} contains an unresolved placeholder, which is taken literally."
+                                + " Define the variable on all instances together, because instances with different"
+                                + " names share neither sessions nor locks.",
+                        property);
             }
         }
     }

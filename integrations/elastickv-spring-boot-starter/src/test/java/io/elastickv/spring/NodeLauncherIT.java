@@ -13,13 +13,15 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.test.context.ConfigDataApplicationContextInitializer;
 import org.springframework.boot.test.context.SpringBootTestContextBootstrapper;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 
 @Timeout(180)
@@ -60,19 +62,19 @@ class NodeLauncherIT {
 
     @Test
     void anUnresolvedPlaceholderFailsTheStart() {
-        for (String property :
-                List.of("data-directory=" + directory + "/", "session.map-name=", "lock-registry.name=")) {
-            configured("a")
-                    .withPropertyValues("elastickv." + property + "${UNSET}")
-                    .run(context -> assertThat(context).getFailure().hasMessageContaining("unresolved placeholder"));
-        }
-        assertThat(directory).isEmptyDirectory();
         configured("a")
-                .withPropertyValues("elastickv.lock-registry.name=\\${UNSET}")
-                .run(context -> assertThat(context.getBean(ElastickvProperties.class)
-                                .lockRegistry()
-                                .name())
-                        .isEqualTo("${UNSET}"));
+                .withPropertyValues("elastickv.data-directory=" + directory + "/${UNSET}")
+                .run(context -> assertThat(context).getFailure().hasMessageContaining("unresolved placeholder"));
+        assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void anUnresolvedPlaceholderInANameThatMayHaveDataCausesAWarning(CapturedOutput output) {
+        configured("a")
+                .withPropertyValues("elastickv.session.map-name=${UNSET}")
+                .run(context -> assertThat(context).hasNotFailed());
+        assertThat(output).contains("elastickv.session.map-name contains an unresolved placeholder");
     }
 
     @Test
