@@ -76,12 +76,12 @@ final class EvictionMarksTest {
     @Test
     void aRangeDeleteRemovesTheMarksOfItsKeys() {
         List<Bytes> keys =
-                IntStream.range(0, 10).mapToObj(i -> Bytes.utf8("{tag}" + i)).toList();
+                IntStream.range(100, 400).mapToObj(i -> Bytes.utf8("{tag}" + i)).toList();
         store.transact(tx -> keys.stream().allMatch(key -> put(tx, key, true)));
         KeyRange<Bytes, VersionedValue> partition = store.partition(Bytes.utf8("{tag}"));
 
-        assertThat(partition.from(keys.get(1)).to(keys.get(8)).delete()).isEqualTo(8);
-        assertThat(sample(20)).containsExactlyInAnyOrder(keys.get(0), keys.get(9));
+        assertThat(partition.from(keys.get(1)).to(keys.get(298)).delete()).isEqualTo(298);
+        assertThat(sample(20)).containsExactlyInAnyOrder(keys.get(0), keys.get(299));
 
         partition.delete();
         assertThat(sample(20)).isEmpty();
