@@ -37,7 +37,7 @@ class DocumentedProgramsIT {
     @CsvSource({
         "maps,1",
         "collections,3",
-        "queues,3",
+        "queues,4",
         "ranges,3",
         "watch,1",
         "topics,1",
