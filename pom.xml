@@ -132,6 +132,8 @@
         <!-- Integration tests run much code only briefly, so the optimizing compiler would use about as much CPU time
              as the tests. The unit tests keep that compiler. The code cache keeps its usual size. -->
         <it.jvmFlags>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</it.jvmFlags>
+        <!-- Only the modules that depend on JDK internals repeat their unit tests on a newer JDK. -->
+        <newer.jdk.skip>true</newer.jdk.skip>
         <test.groups/>
         <!-- Simulation tests run on virtual time, so other load on the CPU cannot affect their results. -->
         <simulation.groups>simulation</simulation.groups>
@@ -743,6 +745,7 @@
                                     <goal>test</goal>
                                 </goals>
                                 <configuration>
+                                    <skip>${newer.jdk.skip}</skip>
                                     <jvm>${newer.jdk.home}/bin/java</jvm>
                                     <argLine>${chronicle.jvmFlags} ${chronicle.newerJvmFlags} ${test.jvmFlags}</argLine>
                                     <reportsDirectory>${project.build.directory}/surefire-reports-newer-jdk</reportsDirectory>

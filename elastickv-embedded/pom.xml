@@ -19,6 +19,7 @@
         <!-- Most unit tests of this module use one thread, and most integration tests wait for half of their time. -->
         <test.forks>2</test.forks>
         <it.forks>3</it.forks>
+        <newer.jdk.skip>false</newer.jdk.skip>
     </properties>
 
     <dependencies>
