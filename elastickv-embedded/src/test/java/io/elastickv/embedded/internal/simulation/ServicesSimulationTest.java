@@ -1,7 +1,9 @@
 package io.elastickv.embedded.internal.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
+import java.util.Properties;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -33,6 +35,18 @@ class ServicesSimulationTest {
     void theServicesAreSafeAndLiveOverManySeeds() throws InterruptedException {
         int threads = Integer.getInteger("sim.threads", Runtime.getRuntime().availableProcessors());
         run(Long.getLong("sim.first", 1_000_000), Long.getLong("sim.services.soak", 20_000), threads);
+    }
+
+    /** In this seed, a leader whose clock is ahead is replaced while listeners hold messages. */
+    @Test
+    void messagesStayHiddenAfterALeaderWhoseClockWasAhead() {
+        Properties before = (Properties) System.getProperties().clone();
+        System.setProperty("sim.workload", ServicePlan.Kind.LISTENERS.name());
+        try {
+            assertThatNoException().isThrownBy(() -> new Simulation(scenario(1113), Mutation.NONE, null).run());
+        } finally {
+            System.setProperties(before);
+        }
     }
 
     @Test
