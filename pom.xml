@@ -723,8 +723,8 @@
             </properties>
         </profile>
 
-        <!-- Runs the unit tests a second time, on the JDK (23 or newer) at newer.jdk.home. The script .ci/run looks
-             for such a JDK. -->
+        <!-- Repeats the unit tests on the JDK (23 or newer) at newer.jdk.home, in the modules that set newer.jdk.skip
+             to false. The script .ci/run looks for such a JDK. -->
         <profile>
             <id>newer-jdk</id>
             <activation>

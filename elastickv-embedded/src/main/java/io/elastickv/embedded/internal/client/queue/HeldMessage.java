@@ -172,7 +172,7 @@ final class HeldMessage<T> implements StoreMessage.Holder {
     /**
      * Ends the delivery after the handler has run.
      *
-     * @param failure what the handler has thrown, or null if the handler has returned normally
+     * @param failure the exception from the handler, or null if the handler has returned normally
      */
     void handled(@Nullable Throwable failure) {
         release(State.HANDLING);

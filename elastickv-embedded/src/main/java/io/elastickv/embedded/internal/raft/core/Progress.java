@@ -141,7 +141,7 @@ final class Progress {
         window.clear();
     }
 
-    /** Gives up the requests in flight because the follower is unreachable, and keeps what is known of its position. */
+    /** Discards the requests in flight because the follower is unreachable, but keeps the follower's position. */
     void probeAgain() {
         probeFrom(state == State.REPLICATE ? Math.max(matchIndex, window.arrivedIndex()) + 1 : nextIndex);
     }
