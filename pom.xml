@@ -119,7 +119,7 @@
         <surefire.version>3.5.6</surefire.version>
         <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
-        <!-- The JVM flags that Chronicle Map requires. See "JVM flags" in docs/embedding.md. -->
+        <!-- The JVM flags that Chronicle Map requires. See "JVM flags" in docs/guide/embedding.md. -->
         <chronicle.jvmFlags>--add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-opens=java.base/java.lang=ALL-UNNAMED</chronicle.jvmFlags>
         <!-- Older JVMs refuse to start with these flags, so only the profiles jdk-23-and-newer and newer-jdk use
              them. -->
@@ -862,7 +862,7 @@
                 </plugins>
             </build>
         </profile>
-        <!-- One profile per release, active in the modules that the release contained. See docs/releasing.md. -->
+        <!-- One profile per release, active in the modules that the release contained. See docs/internals/releasing.md. -->
         <profile>
             <id>compatibility-4d3ea7a</id>
             <activation>

@@ -1,4 +1,4 @@
-# Alert rules for Elastickv, described in docs/metrics.md. The rules assume one Prometheus job for each cluster.
+# Alert rules for Elastickv, described in docs/reference/metrics.md. The rules assume one Prometheus job for each cluster.
 groups:
   - name: elastickv-cluster
     rules:

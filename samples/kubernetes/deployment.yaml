@@ -1,4 +1,4 @@
-# One node. Apply this file once per node, with the node's name substituted, as docs/kubernetes.md shows.
+# One node. Apply this file once per node, with the node's name substituted, as docs/operations/kubernetes.md shows.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

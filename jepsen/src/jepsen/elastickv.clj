@@ -1,5 +1,5 @@
 (ns jepsen.elastickv
-  "Jepsen tests that inject real faults into a cluster of real processes. See docs/jepsen.md for how to run them."
+  "Jepsen tests that inject real faults into a cluster of real processes. See docs/internals/jepsen.md for how to run them."
   (:require [clojure.string :as str]
             [jepsen [checker :as checker]
                     [cli :as cli]

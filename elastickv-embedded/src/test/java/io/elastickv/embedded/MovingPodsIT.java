@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the life cycle of the StatefulSet in docs/kubernetes.md. The pods run in network namespaces, get a new IP
+ * Tests the life cycle of the StatefulSet in docs/operations/kubernetes.md. The pods run in network namespaces, get a new IP
  * address at every start, and use a DNS server and a shared secret.
  */
 @Tag("netns")

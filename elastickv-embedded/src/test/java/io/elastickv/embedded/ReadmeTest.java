@@ -58,7 +58,7 @@ class ReadmeTest {
      * this JVM supports the flag.
      */
     private static List<String> flags() throws IOException {
-        String page = page("docs/embedding.md");
+        String page = page("docs/guide/embedding.md");
         int start = page.indexOf("## JVM flags");
         assertThat(start).as("the section on flags").isPositive();
         String section = page.substring(start, page.indexOf("\n## ", start + 1));

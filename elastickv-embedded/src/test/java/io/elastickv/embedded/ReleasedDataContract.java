@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * cluster, the directories of a killed cluster, and a backup.
  *
  * <p>To generate the archive, {@link #main} is run with the libraries of the released commit. The code that writes the
- * data may therefore use only the API of that commit. See {@code docs/releasing.md}.
+ * data may therefore use only the API of that commit. See {@code docs/internals/releasing.md}.
  */
 @Timeout(240)
 public abstract class ReleasedDataContract {

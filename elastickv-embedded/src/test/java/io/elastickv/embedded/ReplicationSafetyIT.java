@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that reads, retries and failover do not have the faults listed in {@code docs/jgroups-raft-findings.md}. The
+ * Checks that reads, retries and failover do not have the faults listed in {@code docs/internals/jgroups-raft-findings.md}. The
  * tests use client operations over real network channels. {@code RaftSafetyTest} checks the remaining rules directly on
  * the Raft core.
  */

@@ -19,7 +19,7 @@ class FirstProgramIT {
     @Test
     void theProgramPrintsTheValueAndEnds() throws Exception {
         Matcher program =
-                Pattern.compile("(?s)```java\\R(.*?)```").matcher(Files.readString(Path.of("../docs/jgroups-raft.md")));
+                Pattern.compile("(?s)```java\\R(.*?)```").matcher(Files.readString(Path.of("../docs/operations/jgroups-raft.md")));
         assertThat(program.find()).isTrue();
         Path source = Files.writeString(
                 directory.resolve("HelloRaft.java"),

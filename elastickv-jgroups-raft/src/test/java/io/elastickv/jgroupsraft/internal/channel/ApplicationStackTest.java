@@ -71,7 +71,7 @@ class ApplicationStackTest {
     }
 
     private static String forkOfTheManual() throws IOException {
-        Matcher fork = Pattern.compile("<FORK[^>]*/>").matcher(Files.readString(Path.of("../docs/jgroups-raft.md")));
+        Matcher fork = Pattern.compile("<FORK[^>]*/>").matcher(Files.readString(Path.of("../docs/operations/jgroups-raft.md")));
         assertThat(fork.find()).isTrue();
         return fork.group();
     }

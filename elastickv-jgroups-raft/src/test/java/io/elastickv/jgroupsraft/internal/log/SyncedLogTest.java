@@ -32,7 +32,7 @@ import org.jgroups.protocols.raft.LogEntry;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the log's contract, and each defect of jgroups-raft's own log that docs/jgroups-raft-findings.md lists. */
+/** Tests the log's contract, and each defect of jgroups-raft's own log that docs/internals/jgroups-raft-findings.md lists. */
 @QuietLog
 class SyncedLogTest {
 

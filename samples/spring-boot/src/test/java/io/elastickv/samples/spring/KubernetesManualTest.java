@@ -18,13 +18,13 @@ import org.springframework.core.env.PropertySource;
 import org.springframework.core.io.FileSystemResource;
 
 /**
- * Checks the Kubernetes manifests. Also tests the shell loop in docs/kubernetes.md that updates the Deployments, by
+ * Checks the Kubernetes manifests. Also tests the shell loop in docs/operations/kubernetes.md that updates the Deployments, by
  * running the loop with a fake kubectl.
  */
 @Timeout(60)
 class KubernetesManualTest {
     private static final Path MANIFESTS = Path.of("../kubernetes");
-    private static final Path MANUAL = Path.of("../../docs/kubernetes.md");
+    private static final Path MANUAL = Path.of("../../docs/operations/kubernetes.md");
 
     @ParameterizedTest
     @ValueSource(strings = {"statefulset.yaml", "deployment.yaml"})

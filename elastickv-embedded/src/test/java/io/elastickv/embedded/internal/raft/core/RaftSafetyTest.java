@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Checks the safety rules that Raft implementations commonly break, including those listed in
- * {@code docs/jgroups-raft-findings.md}. The tests of the log package cover the rules about files.
+ * {@code docs/internals/jgroups-raft-findings.md}. The tests of the log package cover the rules about files.
  */
 class RaftSafetyTest {
 
