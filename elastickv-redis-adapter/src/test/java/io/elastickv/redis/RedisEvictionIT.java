@@ -71,6 +71,11 @@ class RedisEvictionIT {
     void clear() throws IOException {
         choose("noeviction");
         assertThat(writer.command("FLUSHALL")).isEqualTo(OK);
+        // The nodes free flushed entries in the background. Until then, those entries can still fill the small node.
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(cluster.node(0).admin().memory(PATIENCE))
+                        .hasSize(3)
+                        .allMatch(memory -> memory.storedBytes() < 1 << 20 && !memory.full()));
         await().atMost(PATIENCE).until(() -> writer.command("SETNX", "room", "").equals(":1\r\n"));
     }
 
