@@ -35,6 +35,13 @@ public interface Coordination {
      * Returns a view that uses a different lease duration. The lease duration determines how long a lock stays held
      * after its holder's node stops responding. The default is 10 seconds.
      *
+     * <p>The node renews all held and requested locks with the same lease duration together, with one command per
+     * shard.
+     *
+     * <p>A replica that restarts begins to time each lease again. To limit this extension, the replica ends a lease
+     * that is more than a minute overdue according to a majority of the nodes' wall clocks. The replica first waits one
+     * minute, so that a live holder can renew its lease even if the clocks have just jumped ahead.
+     *
      * @param lease the lease duration, from 1 second to 1 day
      * @return a view with the given lease duration
      * @throws IllegalArgumentException if the duration is out of range

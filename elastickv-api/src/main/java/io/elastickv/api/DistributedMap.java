@@ -75,6 +75,17 @@ public interface DistributedMap<K, V> {
      * therefore exceed the limit temporarily. If writers add entries faster than eviction removes entries, the writers
      * are slowed down.
      *
+     * <p>For each writing node, the map can exceed the limit by a quarter or by 1,000 entries, whichever is more.
+     * Further writes are still applied, but each response waits for the eviction, for at most half of the request's
+     * remaining timeout. A writing node checks the map's size every two seconds, or sooner after many writes. Near the
+     * limit, the node checks within 100 ms of a write.
+     *
+     * <p>Eviction chooses one cutoff age for the whole map, and estimates the cutoff from a sample if the map has more
+     * than 16,384 entries. The order of writes is exact within a shard and approximate between shards. A node can
+     * compare ages between shards only for entries that are newer than the node's own first write to the map. Of the
+     * older entries, the node evicts the same fraction from every shard. On average, an evicted entry costs 11 to 20
+     * listed keys and one delete, regardless of the map's size.
+     *
      * @param entries the maximum number of entries
      * @return a view with the given limit
      * @throws IllegalArgumentException if {@code entries} is not positive

@@ -288,6 +288,13 @@ public interface DistributedQueue<T> {
      * {@code reject}, the listener never acknowledges that delivery. The listener extends the visibility timeout of the
      * messages that it holds, up to the {@linkplain #withMaxHandlingTime maximum handling time}.
      *
+     * <p>An extension happens whenever a third of the visibility timeout has passed, and never shortens an extension by
+     * the handler. If the callback executor has too few threads, received messages wait. A message that has waited for
+     * the maximum handling time returns to the queue, and that delivery does not count.
+     *
+     * <p>The listener repeats a failed acknowledgement or rejection. A message can still be handled twice, for example
+     * after an outage that outlasts the visibility timeout. The listener then logs a warning with the message's ID.
+     *
      * @param concurrency the maximum number of messages that are handled at the same time, from 1 to 10,000
      * @param handler processes one message
      * @return the listener

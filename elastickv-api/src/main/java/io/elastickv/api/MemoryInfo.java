@@ -6,6 +6,14 @@ import java.util.OptionalLong;
  * The memory use of a node that stores data, as listed by {@link ClusterAdmin#memory}. If several nodes run in the same
  * JVM, the nodes share their memory, and each node reports the total for all of them.
  *
+ * <p>A node releases the memory of deleted entries in the background, usually within ten seconds. The node has about 64
+ * hash tables, or more if it holds much data, and shrinks a table once a fifth of the table's memory is unused. If that
+ * would free less than 1 MiB, the node first waits until writes to the table pause. On Linux with glibc, the node
+ * returns freed memory to the operating system with the diagnostic command {@code System.trim_native_heap}.
+ *
+ * <p>The elements of a large collection that is deleted or expires are normally removed within a second. The node
+ * checks about 2,500 large collections per second, so the removal takes longer on a node that leads many of them.
+ *
  * @param node the name of the node
  * @param offHeap whether the node stores its values outside the heap
  * @param storedBytes the memory that the entries of the node's replicas use

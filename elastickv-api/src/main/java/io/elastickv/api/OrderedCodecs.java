@@ -38,6 +38,11 @@ import java.util.stream.Stream;
  *
  * <p>The encodings of {@code OrderedCodecs} differ from the encodings of {@link Codecs}. An existing map therefore
  * cannot switch from a codec of {@code Codecs} to a codec of {@code OrderedCodecs}.
+ *
+ * <p>An encoded key has 1 byte with {@code bool}, 5 with {@code int32}, 6 with {@code localDate}, 10 with {@code int64}
+ * and {@code float64}, 13 with {@code instant} and {@code localDateTime}, 15 with {@code duration}, and 20 with
+ * {@code uuid}. A record in a named Java module must be public in an exported package, or its package must be open to
+ * {@code io.elastickv.api}.
  */
 public final class OrderedCodecs {
     private static final int EPOCH_SECOND_BITS = 56;

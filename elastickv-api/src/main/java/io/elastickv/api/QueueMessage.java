@@ -19,6 +19,9 @@ public interface QueueMessage<T> {
     /**
      * Returns the ID of the message, which is the same in all deliveries of the message.
      *
+     * <p>IDs do not show the order of the messages. After {@code clear()} or an import, the queue continues at a
+     * distant random ID, so a repetition is practically impossible.
+     *
      * @return the ID, which the queue never gives to another message
      */
     long id();

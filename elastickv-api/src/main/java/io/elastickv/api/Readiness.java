@@ -54,6 +54,9 @@ public record Readiness(String node, List<String> missing, List<String> needed) 
      *       reach a majority of the replicas in any shard.
      * </ul>
      *
+     * <p>The second case applies only to a node that was added after the cluster had formed, and only after five
+     * seconds of isolation.
+     *
      * @return {@code true} if {@link #missing()} is empty
      */
     public boolean isReady() {

@@ -33,6 +33,16 @@ import java.util.Optional;
  *
  * <p>The methods of a transaction throw {@link InvalidRequestException} if the transaction exceeds {@link #MAX_KEYS} or
  * {@link #MAX_BYTES}. After the transaction's body has returned, the methods throw {@link IllegalStateException}.
+ *
+ * <p>A transaction normally locks its keys only after three conflicts, but locks them from the first attempt if other
+ * calls on the node have just had conflicts on these keys. The node also learns the keys of short transactions from
+ * their failed attempts, and then runs and commits the transactions on one key in turn. Unlike transactions with
+ * declared keys, these transactions see only committed data, and share a commit only if they use different keys.
+ *
+ * <p>Other callers can read a key that a committing transaction has only read. If that key expires during the commit,
+ * however, readers wait for the commit before they see the key as expired. A blocked request writes nothing to the log,
+ * and may lose its position after a leader change, a split or a merge. A time to live starts at some moment during the
+ * commit. A node that is being closed first ends its own commits.
  */
 public interface Transaction {
     /** The maximum number of distinct keys that a transaction may read or write. */

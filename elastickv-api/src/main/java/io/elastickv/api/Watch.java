@@ -49,6 +49,12 @@ import java.util.function.Consumer;
  *
  * <p>A watch is immutable and thread-safe, and can have any number of subscribers.
  *
+ * <p>A watch normally fetches a change as soon as the change is applied. Because a query costs as much as several
+ * writes, a busy watch pauses between its queries. Every change after the first in a response counts as extra, and
+ * seven extra changes from one shard within 10 ms make the watch busy. The pause lasts about 1 ms per extra change, and
+ * at most 25 ms. A watch that is catching up does not pause, and an application that awaits each event before its next
+ * write is never delayed.
+ *
  * @param <K> the type of the keys
  * @param <V> the type of the values
  */
@@ -100,6 +106,10 @@ public interface Watch<K, V> extends Flow.Publisher<Change<K, V>> {
      *
      * <p>Older releases cannot report previous values. During a rolling upgrade from such a release, the returned watch
      * behaves as if the cluster were unavailable.
+     *
+     * <p>A write over an expired value causes an {@code EXPIRE} event with that value, and then a {@code PUT} event
+     * without a previous value. {@link #skipUnreadable} skips an event if either value is unreadable, so a subscriber
+     * also misses the write that replaces an unreadable value.
      *
      * @return the new watch
      * @throws IllegalStateException if this watch starts at a cursor, or already reports previous values

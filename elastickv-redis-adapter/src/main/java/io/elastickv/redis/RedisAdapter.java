@@ -63,6 +63,12 @@ public final class RedisAdapter implements AutoCloseable {
     /**
      * Returns a builder with the default settings.
      *
+     * <p>To use all features, pass the node that Elastickv created. With your own wrapper of a node, all commands go
+     * through the wrapper, and the adapter serves only strings in database 0. {@code FLUSHDB} and {@code FLUSHALL} then
+     * delete the keys of database 0 by scanning, so that other databases and work queues survive. If the wrapper's
+     * store lacks {@code transact}, the keys of a {@code MULTI} block or of a command such as {@code RENAME} must be in
+     * one slot.
+     *
      * @param node the node whose store the adapter serves
      * @return a new builder
      */
@@ -344,6 +350,12 @@ public final class RedisAdapter implements AutoCloseable {
          * <p>The unread replies of all clients together may occupy a third of the maximum heap size, or this buffer
          * limit if it is larger. Beyond that total, the adapter disconnects the slowest clients.
          *
+         * <p>The total includes replies that are being built, and counts a shared value of 16 KiB or more only once.
+         * Above half of the total, the commands of a client with unread replies wait while the client reads, but
+         * continue if the client reads nothing for a second. A command whose reply would not fit first waits up to half
+         * a second for other clients to read. If only one client has unread replies, they may exceed the total until
+         * another large command runs.
+         *
          * @param value the limit in bytes
          * @return this builder
          * @throws IllegalArgumentException if {@code value} is not positive
@@ -368,6 +380,10 @@ public final class RedisAdapter implements AutoCloseable {
          * Selects the keyspace notifications, like Redis's setting {@code notify-keyspace-events}. The setting applies
          * to the whole cluster, and starting this adapter replaces the cluster's previous value. By default, the
          * adapter leaves the value unchanged. A new cluster publishes no notifications.
+         *
+         * <p>{@code store().clear()} deletes the stored setting, but running nodes keep the setting in memory. A node
+         * stores the setting again when the node notifies its subscribers of the resulting gap, or when another node
+         * connects or disconnects. If all nodes stop before then, the setting is lost.
          *
          * @param value the letters that select the events, such as {@code Egx}, or an empty string for no events
          * @return this builder

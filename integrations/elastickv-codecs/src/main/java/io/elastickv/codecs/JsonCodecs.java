@@ -31,6 +31,36 @@ import io.elastickv.api.Codecs;
  *
  * <p>Do not add the wrapper for an existing map. The wrapped codec cannot find the keys that were written without the
  * wrapper.
+ *
+ * <p>The comparison of a value with its decoded copy has these limits:
+ *
+ * <ul>
+ *   <li>Fields that are {@code transient}, excluded by an annotation such as {@code JsonIgnore}, or written by a custom
+ *       serializer are not compared.
+ *   <li>If a class has its own {@code equals} method, a field may be missing from the JSON as long as the copy equals
+ *       the original. The fields in the JSON are still compared. A text or number may change if {@code equals} compares
+ *       the field and ignores the difference, such as the scale of a {@code BigDecimal}.
+ *   <li>A getter may change a value, for example by sorting a list, unless the class's own {@code equals} shows the
+ *       change.
+ *   <li>A change of a private field without an accessor causes one warning, which {@code transient} turns off. The
+ *       value is rejected if {@code equals} or a getter shows the change.
+ *   <li>A {@code Set} in a field of type {@code Collection} or {@code Iterable} is read back as a {@code List}.
+ *   <li>For a value with {@code JsonFormat} or {@code JsonInclude}, only the types are compared.
+ *   <li>With your own mapper, all number types count as one type, so a {@code Long} may come back as an
+ *       {@code Integer}.
+ * </ul>
+ *
+ * <p>Annotations that belong to one Jackson version are never ignored silently:
+ *
+ * <ul>
+ *   <li>If a class is annotated for Jackson 2, which is not on the class path, the write fails and names the
+ *       dependency.
+ *   <li>Jackson 3 annotations cannot be applied if Jackson 3 is missing, if they conflict with Jackson 2 annotations,
+ *       or if Jackson 3 cannot read the value back. A value with {@code JsonSerialize} is then rejected, because that
+ *       annotation may mask a field. Other values are stored without the annotations, with a warning.
+ *   <li>If your own mapper meets the annotations of the other version, a value with {@code JsonSerialize} is rejected.
+ *       Other annotations, and annotations on keys, cause a warning. A mix-in for the class turns this check off.
+ * </ul>
  */
 public final class JsonCodecs {
     private JsonCodecs() {}

@@ -155,6 +155,10 @@ public final class CacheSettings {
      * Returns settings that limit how long a call with {@code sync = true} waits for another caller's load of the same
      * key. After that time, one waiting caller on each node runs its own loader. The default is 30 seconds.
      *
+     * <p>If several loads fail in a row, the limit applies to a caller's total wait. A cached method that another
+     * cached method calls waits at most five seconds. If both methods use the same cache and key, the inner method runs
+     * at once, and the cache stores the result of the outer method.
+     *
      * @param time the longest wait, at least one millisecond
      * @return the new settings
      * @throws IllegalArgumentException if the time is shorter than one millisecond
@@ -169,6 +173,13 @@ public final class CacheSettings {
      * waiting for the cluster. By default, only reactive callers get this behavior.
      *
      * <p>Reads through the same cache manager see a background write at once. Other nodes see the write a little later.
+     *
+     * <p>{@code putIfAbsent} always waits for the cluster. {@code evictIfPresent} and {@code invalidate} wait on
+     * ordinary threads. On an event loop, {@code evictIfPresent} returns false.
+     *
+     * <p>The writes of one key keep their order. All caches of a manager share a queue of 32 MiB, or of an eighth of
+     * the heap if that is less. A put that does not fit becomes an eviction. If an eviction does not fit, the whole
+     * cache is cleared. A failed eviction is retried for up to one hour.
      *
      * @return the new settings
      */
@@ -206,6 +217,11 @@ public final class CacheSettings {
      * limit in the options.
      *
      * <p>All callers on a node receive the same object from the near cache. Callers must not modify that object.
+     *
+     * <p>A hit is fastest if the key is a string, number, enum, {@code UUID}, {@code java.time} value,
+     * {@code PageRequest} or {@code Sort}, or a record, list, set or argument list of such values. Other keys are first
+     * converted to text, as are all keys while a background write is in progress. The caller may modify a key after the
+     * call, except for a list that was passed to {@code Sort.by(list)}, which keeps a reference to the list.
      *
      * @param nearCache the limits of the near cache; the options for absent keys and for copying keys are ignored
      * @return the new settings

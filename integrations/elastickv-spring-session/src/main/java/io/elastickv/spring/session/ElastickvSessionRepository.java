@@ -49,6 +49,9 @@ import org.springframework.util.ClassUtils;
  * event once. The event contains the session with its attributes.
  *
  * <p>Call the setters before using the repository. After that, the repository is thread-safe.
+ *
+ * <p>Requests that only read a session rewrite its data about once a minute. A session without a timeout is rewritten
+ * on every request, and concurrent requests on one instance share that write.
  */
 public final class ElastickvSessionRepository
         implements FindByIndexNameSessionRepository<ElastickvSession>, ApplicationEventPublisherAware, SmartLifecycle {
@@ -135,6 +138,12 @@ public final class ElastickvSessionRepository
      * its class. By default, the session behaves as if the attribute were absent, and the repository logs the class and
      * the cause once.
      *
+     * <p>The default behavior applies to every codec, to classes that {@code jdk.serialFilter} rejects, and to the
+     * sessions in events. The warning names the attribute, but never contains the value. The stored bytes stay until a
+     * request sets or removes the attribute. If the index resolver needs the attribute, the session keeps its index
+     * values. If a codec fails because of a network error, a timeout or an interruption, {@code getAttribute} and
+     * {@code getAttributeNames} throw a {@code CodecException} instead of dropping the attribute.
+     *
      * @param fail true if {@code getAttribute} should throw a {@link io.elastickv.api.CodecException} instead
      */
     public void setFailOnUnreadableAttributes(boolean fail) {
@@ -181,6 +190,10 @@ public final class ElastickvSessionRepository
      * login button. In that case, two separate sessions are saved, one under each new ID.
      *
      * <p>A node whose memory is full accepts only changes that make the session smaller, such as removing an attribute.
+     *
+     * <p>After a double-clicked login, the slower request's session has the attributes from before the login, minus
+     * those that the faster request changed or removed, plus the slower request's own changes. If the faster request's
+     * session has already ended, the slower request saves nothing.
      *
      * @param session the session to save
      */
