@@ -5,6 +5,7 @@ import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.NodeMetrics;
+import io.elastickv.api.internal.OncePerInterval;
 import io.elastickv.embedded.internal.backup.BackupService;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.ClusterVersion;
@@ -18,7 +19,6 @@ import io.elastickv.embedded.internal.node.base.NodeLoops;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.base.SteadyClock;
-import io.elastickv.embedded.internal.node.base.Throttle;
 import io.elastickv.embedded.internal.node.base.Utilization;
 import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
@@ -65,7 +65,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedNode.class);
     private static final long EXPIRY_MILLIS = 100;
     private static final long STATUS_MILLIS = 1000;
-    private static final long ASK_OTHERS_NANOS = 50_000_000L;
+    private static final Duration ASK_OTHERS_INTERVAL = Duration.ofMillis(50);
     private static final long LEAVE_SESSIONS_NANOS = 250_000_000L;
     private static final long REPAIR_MILLIS = 200;
 
@@ -120,8 +120,12 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         // When the router finds an outdated route, this node sends its status to its peers. The status contains the
         // revision of this node's copy of the catalog (the cluster's metadata). A peer with a newer revision responds,
         // and this node then fetches the missing changes from that peer.
-        Throttle asksOthers = new Throttle(this::broadcastStatusSoon, ASK_OTHERS_NANOS, System::nanoTime);
-        router.onStale(slot -> asksOthers.ask());
+        OncePerInterval asksOthers = new OncePerInterval(ASK_OTHERS_INTERVAL);
+        router.onStale(slot -> {
+            if (asksOthers.tryAcquire(System.nanoTime())) {
+                broadcastStatusSoon();
+            }
+        });
         this.events = new EventDispatcher(callbacks.executor());
         // The load measurements that decide where shards are placed must not be affected when the system clock is set.
         SteadyClock steady = new SteadyClock(config.wallMillis(), System::nanoTime);

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.transport;
 
+import io.elastickv.api.internal.OncePerInterval;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -7,6 +8,7 @@ import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.SocketException;
 import java.nio.channels.ServerSocketChannel;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -41,8 +43,7 @@ final class Acceptor extends ServerSocket {
 
     private final Consumer<Socket> handshake;
     private final TransportThreads threads;
-    private final WarningThrottle warnings = new WarningThrottle();
-    private final long createdNanos = System.nanoTime();
+    private final OncePerInterval warnings = new OncePerInterval(Duration.ofSeconds(10));
     private final int maxUnidentified;
     private final Deque<Socket> unidentified = new ArrayDeque<>();
 
@@ -100,7 +101,7 @@ final class Acceptor extends ServerSocket {
                 }
                 // The error may be temporary, for example a lack of file descriptors or threads, so pause and try
                 // again.
-                if (warnings.pass(System.nanoTime() - createdNanos)) {
+                if (warnings.tryAcquire(System.nanoTime())) {
                     log.warn(
                             "cannot accept a connection at {}; retrying. Check the limits on open files and threads.",
                             getLocalSocketAddress(),

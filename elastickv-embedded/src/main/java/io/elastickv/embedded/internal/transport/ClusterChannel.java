@@ -1,10 +1,12 @@
 package io.elastickv.embedded.internal.transport;
 
+import io.elastickv.api.internal.OncePerInterval;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.HostNames;
 import io.elastickv.embedded.internal.handshake.Announcement;
 import io.elastickv.embedded.internal.handshake.Handshakes;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
@@ -62,7 +64,7 @@ public final class ClusterChannel implements AutoCloseable {
     private final DiscoveredLinks discovered;
     private final Handshakes handshakes;
     private final Object lifecycle = new Object();
-    private final WarningThrottle callbackWarnings = new WarningThrottle();
+    private final OncePerInterval callbackWarnings = new OncePerInterval(Duration.ofSeconds(10));
 
     private volatile byte[] header;
     private volatile boolean started;
@@ -476,7 +478,7 @@ public final class ClusterChannel implements AutoCloseable {
 
     void callbackFailed(Throwable e) {
         stats.callbackFailures.increment();
-        if (callbackWarnings.pass(nanos())) {
+        if (callbackWarnings.tryAcquire(nanos())) {
             log.warn("{}: a transport callback threw an exception; the transport continues", nodeName(), e);
         }
     }

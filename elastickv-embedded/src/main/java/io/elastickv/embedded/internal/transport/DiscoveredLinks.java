@@ -1,10 +1,12 @@
 package io.elastickv.embedded.internal.transport;
 
+import io.elastickv.api.internal.OncePerInterval;
 import io.elastickv.embedded.internal.handshake.Announcement;
 import io.elastickv.embedded.internal.handshake.PeerSocket;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -47,7 +49,7 @@ final class DiscoveredLinks {
     private final @Nullable Callable<List<PeerAddress>> discovery;
     private final Set<IpAddress> probing = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Thread thread;
-    private final WarningThrottle warnings = new WarningThrottle();
+    private final OncePerInterval warnings = new OncePerInterval(Duration.ofSeconds(10));
     private volatile boolean stopped;
 
     // Guarded by this.
@@ -209,7 +211,7 @@ final class DiscoveredLinks {
             IpAddress node = new IpAddress(peer.address());
             if (!context.tcp().isSelf(node) || peer.node().equals(context.nodeName())) {
                 answered(address, node);
-            } else if (warnings.pass(context.nanos())) {
+            } else if (warnings.tryAcquire(context.nanos())) {
                 log.warn(
                         "{}: the node at {} announces {}, which is also this node's address;"
                                 + " give each node its own address",

@@ -1,8 +1,10 @@
 package io.elastickv.embedded.internal.transport;
 
+import io.elastickv.api.internal.OncePerInterval;
 import io.elastickv.embedded.internal.handshake.PeerSocket;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import org.jgroups.blocks.cs.Connection;
 import org.jgroups.stack.IpAddress;
 import org.slf4j.Logger;
@@ -34,9 +36,9 @@ final class FrameReceiver implements NodeTcp.Listener {
     private final LinkFilter filter;
     private final long ownIncarnation;
     private final long ownToken;
-    private final WarningThrottle foreignClusterWarnings = new WarningThrottle();
-    private final WarningThrottle duplicateNameWarnings = new WarningThrottle();
-    private final WarningThrottle malformedWarnings = new WarningThrottle();
+    private final OncePerInterval foreignClusterWarnings = new OncePerInterval(Duration.ofSeconds(10));
+    private final OncePerInterval duplicateNameWarnings = new OncePerInterval(Duration.ofSeconds(10));
+    private final OncePerInterval malformedWarnings = new OncePerInterval(Duration.ofSeconds(10));
 
     private volatile ClusterId clusterId = ClusterId.NONE;
 
@@ -161,7 +163,7 @@ final class FrameReceiver implements NodeTcp.Listener {
         }
         if (!clusterId.accepts(received.clusterHigh(), received.clusterLow())) {
             context.stats().framesOfOtherClusters.increment();
-            if (foreignClusterWarnings.pass(context.nanos())) {
+            if (foreignClusterWarnings.tryAcquire(context.nanos())) {
                 log.warn(
                         "{}: dropping messages from {} at {}: the sender belongs to the cluster {}, but"
                                 + " this node belongs to the cluster {}. Check the seed lists of both nodes. If the"
@@ -187,7 +189,7 @@ final class FrameReceiver implements NodeTcp.Listener {
             context.stats().framesStale.increment();
             return;
         }
-        if (link.duplicateName && duplicateNameWarnings.pass(context.nanos())) {
+        if (link.duplicateName && duplicateNameWarnings.tryAcquire(context.nanos())) {
             warnOfDuplicateName(link);
         }
         if (link.duplicateName
@@ -237,7 +239,7 @@ final class FrameReceiver implements NodeTcp.Listener {
 
     private void malformed(IpAddress from) {
         context.stats().framesMalformed.increment();
-        if (malformedWarnings.pass(context.nanos())) {
+        if (malformedWarnings.tryAcquire(context.nanos())) {
             log.warn(
                     "{}: a frame from {} is malformed or of another version; such frames are dropped",
                     context.nodeName(),

@@ -1,8 +1,9 @@
 package io.elastickv.redis.internal.server;
 
+import io.elastickv.api.internal.OncePerInterval;
+import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,11 +15,11 @@ import org.slf4j.LoggerFactory;
 final class RefusalLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(RefusalLog.class);
-    private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final Duration INTERVAL = Duration.ofSeconds(30);
     private static final int MAX_DETAIL_CHARS = 200;
 
     private final LongSupplier nanoTime;
-    private final Map<Refusal, Long> lastNanos = new EnumMap<>(Refusal.class);
+    private final Map<Refusal, OncePerInterval> warnings = new EnumMap<>(Refusal.class);
     private final Map<Refusal, Long> suppressed = new EnumMap<>(Refusal.class);
 
     RefusalLog(LongSupplier nanoTime) {
@@ -32,13 +33,11 @@ final class RefusalLog {
     void refused(String client, Refusal refusal, String detail) {
         Long others;
         synchronized (this) {
-            long now = nanoTime.getAsLong();
-            Long last = lastNanos.get(refusal);
-            if (last != null && now - last < QUIET_NANOS) {
+            OncePerInterval limiter = warnings.computeIfAbsent(refusal, reason -> new OncePerInterval(INTERVAL));
+            if (!limiter.tryAcquire(nanoTime.getAsLong())) {
                 suppressed.merge(refusal, 1L, Long::sum);
                 return;
             }
-            lastNanos.put(refusal, now);
             others = suppressed.remove(refusal);
         }
         String printable =

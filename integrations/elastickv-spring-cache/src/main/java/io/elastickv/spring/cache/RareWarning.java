@@ -1,7 +1,7 @@
 package io.elastickv.spring.cache;
 
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import io.elastickv.api.internal.OncePerInterval;
+import java.time.Duration;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
@@ -9,9 +9,8 @@ import org.jspecify.annotations.Nullable;
 /** Logs a recurring problem at most once per minute. Thread-safe. */
 final class RareWarning {
     private static final Log LOG = LogFactory.getLog(ElastickvCacheManager.class);
-    private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final AtomicLong nextNanos = new AtomicLong(System.nanoTime());
+    private final OncePerInterval warnings = new OncePerInterval(Duration.ofMinutes(1));
     private final String message;
 
     RareWarning(String message) {
@@ -19,9 +18,7 @@ final class RareWarning {
     }
 
     void log(@Nullable Throwable cause) {
-        long now = System.nanoTime();
-        long next = nextNanos.get();
-        if (now - next >= 0 && nextNanos.compareAndSet(next, now + PAUSE_NANOS)) {
+        if (warnings.tryAcquire(System.nanoTime())) {
             LOG.warn(message, cause);
         }
     }

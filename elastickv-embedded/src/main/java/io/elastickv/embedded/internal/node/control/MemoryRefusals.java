@@ -1,6 +1,8 @@
 package io.elastickv.embedded.internal.node.control;
 
+import io.elastickv.api.internal.OncePerInterval;
 import io.elastickv.embedded.internal.common.GroupName;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +17,6 @@ final class MemoryRefusals {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemoryRefusals.class);
     private static final long VALID_NANOS = 2_000_000_000L;
-    private static final long WARNING_INTERVAL_NANOS = 60_000_000_000L;
 
     private record Target(int shard, String node) {}
 
@@ -23,7 +24,7 @@ final class MemoryRefusals {
 
     private final String self;
     private final Map<Target, Refusal> refusals = new HashMap<>();
-    private @Nullable Long warnedNanos;
+    private final OncePerInterval warnings = new OncePerInterval(Duration.ofMinutes(1));
 
     MemoryRefusals(String self) {
         this.self = self;
@@ -39,8 +40,7 @@ final class MemoryRefusals {
     synchronized void add(int shard, String node, String reason, boolean restores, long nowNanos) {
         refusals.values().removeIf(refusal -> nowNanos - refusal.atNanos >= VALID_NANOS);
         refusals.put(new Target(shard, node), new Refusal(reason, nowNanos));
-        if (restores && (warnedNanos == null || nowNanos - warnedNanos >= WARNING_INTERVAL_NANOS)) {
-            warnedNanos = nowNanos;
+        if (restores && warnings.tryAcquire(nowNanos)) {
             LOG.warn(
                     "node {}: {} stays under-replicated because {}. Give that node more memory or delete data. The"
                             + " replica is rebuilt as soon as there is room",

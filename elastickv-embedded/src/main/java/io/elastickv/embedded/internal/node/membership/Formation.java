@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.membership;
 
+import io.elastickv.api.internal.OncePerInterval;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.directory.Hello;
 import io.elastickv.embedded.internal.node.directory.Identities;
@@ -10,6 +11,7 @@ import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -79,7 +81,6 @@ final class Formation {
     static final int LISTENING_POLLS = 4;
 
     private static final long HELLO_TIMEOUT_NANOS = 1_000_000_000L;
-    private static final long REPORT_EVERY_NANOS = 5_000_000_000L;
 
     /** Sends an RPC to the node at an address, normally through {@link NodeRpc}. */
     interface Questions {
@@ -130,7 +131,7 @@ final class Formation {
 
     private Set<PeerAddress> pendingCallers = Set.of();
     private volatile boolean done;
-    private long reportAtNanos = System.nanoTime() + REPORT_EVERY_NANOS;
+    private final OncePerInterval reports = OncePerInterval.delayed(Duration.ofSeconds(5), System.nanoTime());
 
     /**
      * Creates a formation for the node that {@code self} describes.
@@ -187,8 +188,7 @@ final class Formation {
         unsettled().forEach(seed -> ask(seed, this::heard));
         conclude();
         long now = System.nanoTime();
-        if (!done && now - reportAtNanos >= 0) {
-            reportAtNanos = now + REPORT_EVERY_NANOS;
+        if (!done && reports.tryAcquire(now)) {
             LOG.info("node {} is in no cluster yet: {}", self.name(), problem());
         }
         return !done;

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.membership;
 
+import io.elastickv.api.internal.OncePerInterval;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.membership.JoinProtocol.Join;
@@ -8,6 +9,7 @@ import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -25,7 +27,6 @@ final class Joining {
 
     private static final Logger LOG = LoggerFactory.getLogger(Joining.class);
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
-    private static final long REPORT_EVERY_NANOS = 5_000_000_000L;
 
     private final Join self;
     private final Supplier<List<PeerAddress>> addresses;
@@ -37,7 +38,7 @@ final class Joining {
     private boolean asking;
     private boolean done;
     private String problem = "no member has answered yet";
-    private long reportAtNanos = System.nanoTime() + REPORT_EVERY_NANOS;
+    private final OncePerInterval reports = OncePerInterval.delayed(Duration.ofSeconds(5), System.nanoTime());
 
     /**
      * Creates a join attempt that sends the request {@code self}.
@@ -71,8 +72,7 @@ final class Joining {
         PeerAddress address;
         synchronized (this) {
             long now = System.nanoTime();
-            if (!done && now - reportAtNanos >= 0) {
-                reportAtNanos = now + REPORT_EVERY_NANOS;
+            if (!done && reports.tryAcquire(now)) {
                 LOG.info("node {} has not joined a cluster yet: {}", self.name(), problem);
             }
             if (done || asking || members.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.replica;
 
+import io.elastickv.api.internal.OncePerInterval;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -16,6 +17,7 @@ import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntPredicate;
@@ -27,7 +29,7 @@ public final class NodeCheckpoints {
 
     public static final long POLL_MILLIS = 100;
     private static final Logger LOG = LoggerFactory.getLogger(NodeCheckpoints.class);
-    private static final long WARN_NANOS = 10_000_000_000L;
+    private static final Duration WARNING_INTERVAL = Duration.ofSeconds(10);
 
     private final NodeConfig config;
     private final NodeLog log;
@@ -38,7 +40,7 @@ public final class NodeCheckpoints {
     private final SnapshotFetcher fetcher;
     private final SnapshotServer server;
     private final Checkpointer checkpointer;
-    private long warnAtNanos = System.nanoTime();
+    private final OncePerInterval warnings;
 
     public NodeCheckpoints(
             NodeConfig config,
@@ -47,9 +49,10 @@ public final class NodeCheckpoints {
             NodeThreads threads,
             Map<Integer, ShardHost> shards) {
         this.config = config;
-        if (config.storage().acceptMemoryLoss()) {
-            warnAtNanos += WARN_NANOS; // Warn later, because the groups usually elect a leader soon.
-        }
+        // If the loss is accepted, the groups usually elect a leader soon, so the first warning can wait.
+        this.warnings = config.storage().acceptMemoryLoss()
+                ? OncePerInterval.delayed(WARNING_INTERVAL, System.nanoTime())
+                : new OncePerInterval(WARNING_INTERVAL);
         this.log = log;
         this.threads = threads;
         this.shards = shards;
@@ -152,11 +155,9 @@ public final class NodeCheckpoints {
     }
 
     private void warn() {
-        long now = System.nanoTime();
-        if (now - warnAtNanos < 0 || !log.memoryLost()) {
+        if (!log.memoryLost() || !warnings.tryAcquire(System.nanoTime())) {
             return;
         }
-        warnAtNanos = now + WARN_NANOS;
         List<String> waiting = shards.values().stream()
                 .map(ShardHost::group)
                 .filter(group -> group.status().memoryLost() && !isAlone(group))

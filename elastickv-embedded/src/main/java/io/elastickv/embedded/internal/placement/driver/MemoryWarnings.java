@@ -1,9 +1,12 @@
 package io.elastickv.embedded.internal.placement.driver;
 
+import io.elastickv.api.internal.OncePerInterval;
 import io.elastickv.embedded.internal.placement.plan.Plan;
 import io.elastickv.embedded.internal.placement.plan.Rule;
+import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Warns when the planner cannot repair or move a shard because no node has enough memory. The warning is issued at most
@@ -11,10 +14,10 @@ import java.util.Map;
  */
 final class MemoryWarnings {
 
-    private static final long INTERVAL_MILLIS = 60_000;
+    private static final Duration INTERVAL = Duration.ofMinutes(1);
 
     private final EventSink events;
-    private final Map<Rule, Long> warnedMillis = new EnumMap<>(Rule.class);
+    private final Map<Rule, OncePerInterval> warnings = new EnumMap<>(Rule.class);
 
     MemoryWarnings(EventSink events) {
         this.events = events;
@@ -22,9 +25,10 @@ final class MemoryWarnings {
 
     void review(Plan plan, long now) {
         for (Plan.NotDone left : plan.notDone()) {
-            Long last = warnedMillis.get(left.rule());
-            if (left.rule().isRepair() && left.lacksMemory() && (last == null || now - last >= INTERVAL_MILLIS)) {
-                warnedMillis.put(left.rule(), now);
+            if (left.rule().isRepair()
+                    && left.lacksMemory()
+                    && warnings.computeIfAbsent(left.rule(), rule -> new OncePerInterval(INTERVAL))
+                            .tryAcquire(TimeUnit.MILLISECONDS.toNanos(now))) {
                 events.warned(describe(left));
             }
         }

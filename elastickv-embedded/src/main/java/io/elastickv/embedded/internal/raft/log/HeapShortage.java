@@ -1,6 +1,8 @@
 package io.elastickv.embedded.internal.raft.log;
 
+import io.elastickv.api.internal.OncePerInterval;
 import java.lang.ref.Reference;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
@@ -15,12 +17,11 @@ final class HeapShortage {
 
     private static final Logger LOG = LoggerFactory.getLogger(HeapShortage.class);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-    private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(10);
     /** An amount of memory that is more than enough to create the log's next segment file. */
     private static final int SOME_BYTES = 256 << 10;
 
     private final String node;
-    private long warnedNanos = System.nanoTime() - QUIET_NANOS;
+    private final OncePerInterval warnings = new OncePerInterval(Duration.ofSeconds(10));
 
     HeapShortage(String node) {
         this.node = node;
@@ -29,9 +30,7 @@ final class HeapShortage {
     /** Pauses briefly after a failed allocation, and logs a rate-limited warning. */
     void await(OutOfMemoryError shortage) {
         LockSupport.parkNanos(this, PAUSE_NANOS);
-        long now = System.nanoTime();
-        if (now - warnedNanos >= QUIET_NANOS) {
-            warnedNanos = now;
+        if (warnings.tryAcquire(System.nanoTime())) {
             try {
                 LOG.warn(
                         "node {}: the log is paused because the heap is full ({}); increase the heap or lower"
