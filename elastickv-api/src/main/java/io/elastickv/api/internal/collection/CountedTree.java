@@ -1,5 +1,6 @@
 package io.elastickv.api.internal.collection;
 
+import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -272,9 +273,9 @@ public final class CountedTree {
         }
         // Very long keys can keep an inner node too large. The first link has no key, so one link is always small.
         while (node.length > (node[0] == 0 ? INLINE_BYTES : PAGE_BYTES)) {
-            Output links = new Output(64);
+            ByteArrayOutputStream links = new ByteArrayOutputStream(64);
             store(node, Node.NO_BYTES, 0, Change.GROW, links);
-            node = Node.of(node[0] + 1, links.toArray());
+            node = Node.of(node[0] + 1, links.toByteArray());
         }
         root = node;
     }
@@ -286,9 +287,9 @@ public final class CountedTree {
             return parent.replace(Node.NO_BYTES);
         }
         if (child.length > PAGE_BYTES) {
-            Output links = new Output(64);
+            ByteArrayOutputStream links = new ByteArrayOutputStream(64);
             store(child, parent.key(), parent.page, change, links);
-            return parent.replace(links.toArray());
+            return parent.replace(links.toByteArray());
         }
         pages.put(parent.page, child);
         byte[] updated = parent.replace(Node.encodeLink(parent.key(), parent.page, parent.count + addedEntries));
@@ -315,12 +316,7 @@ public final class CountedTree {
         if (leftChild.length + rightChild.length > PAGE_BYTES) {
             return parent;
         }
-        Output merged = new Output(leftChild.length + rightChild.length - Node.FIRST);
-        pages.put(
-                left.page,
-                merged.raw(leftChild)
-                        .raw(rightChild, Node.FIRST, rightChild.length)
-                        .toArray());
+        pages.put(left.page, Node.merge(leftChild, rightChild));
         pages.delete(right.page);
         return Node.splice(
                 parent, left.start, right.position, Node.encodeLink(left.key(), left.page, left.count + right.count));
@@ -331,13 +327,13 @@ public final class CountedTree {
      *
      * @param page the number of the first page, or 0 for a new page
      */
-    private void store(byte[] node, byte[] lowerBound, long page, Change change, Output links) {
+    private void store(byte[] node, byte[] lowerBound, long page, Change change, ByteArrayOutputStream links) {
         int cut = node.length > PAGE_BYTES ? chooseCut(node, change) : 0;
         if (cut == 0) {
             if (page != 0) {
                 pages.put(page, node);
             }
-            links.raw(Node.encodeLink(lowerBound, page != 0 ? page : pages.add(node), Node.total(node)));
+            links.writeBytes(Node.encodeLink(lowerBound, page != 0 ? page : pages.add(node), Node.total(node)));
             return;
         }
         Node last = new Node(node).moveTo(Node.FIRST);

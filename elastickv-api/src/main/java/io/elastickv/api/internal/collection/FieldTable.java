@@ -2,9 +2,12 @@ package io.elastickv.api.internal.collection;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -80,9 +83,9 @@ public final class FieldTable {
         return in.number();
     }
 
-    void writeTo(Output out) {
-        out.number(ordered ? 1 : 0).number(size).number(buckets).number(bytes);
-        out.number(seed).array(inline);
+    void writeTo(ByteWriter out) {
+        out.putBoolean(ordered).putVarint(size).putVarint(buckets).putVarint(bytes);
+        out.putVarint(seed).putBytes(inline);
     }
 
     int inlineBytes() {
@@ -385,30 +388,31 @@ public final class FieldTable {
     }
 
     private void moveLargeEntriesOutOfHead() {
-        Output out = new Output(CountedTree.INLINE_BYTES).number(0);
+        ByteArrayOutputStream out = new ByteArrayOutputStream(CountedTree.INLINE_BYTES);
+        out.writeBytes(Node.EMPTY);
         for (Node node = new Node(inline); node.next(); ) {
             if (node.page == 0) {
-                out.raw(linkIfLarge(Node.encode(node.key(), node.value()), node.key()));
+                out.writeBytes(linkIfLarge(Node.encode(node.key(), node.value()), node.key()));
             } else {
-                out.raw(inline, node.start, node.position);
+                out.write(inline, node.start, node.position - node.start);
             }
         }
-        inline = out.toArray();
+        inline = out.toByteArray();
         bytes = (long) inline.length - Node.FIRST;
     }
 
     private void split() {
         long bucket = buckets;
         byte[] contents = read(bucket);
-        Output lower = new Output(contents.length).number(0);
-        Output upper = new Output(contents.length).number(0);
+        ByteBuffer lower = ByteBuffer.allocate(contents.length).put(Node.EMPTY);
+        ByteBuffer upper = ByteBuffer.allocate(contents.length).put(Node.EMPTY);
         long boundary = firstHash(2 * bucket + 1);
         for (Node node = new Node(contents); node.next(); ) {
-            (hashOf(node) < boundary ? lower : upper).raw(contents, node.start, node.position);
+            (hashOf(node) < boundary ? lower : upper).put(contents, node.start, node.position - node.start);
         }
         inline = Node.EMPTY;
-        write(2 * bucket, lower.toArray());
-        write(2 * bucket + 1, upper.toArray());
+        write(2 * bucket, Arrays.copyOf(lower.array(), lower.position()));
+        write(2 * bucket + 1, Arrays.copyOf(upper.array(), upper.position()));
         buckets++;
     }
 
@@ -420,8 +424,7 @@ public final class FieldTable {
         if (bucket == 1) {
             pages.delete(pageOf(2));
         }
-        Output merged = new Output(lower.length + upper.length - Node.FIRST);
-        write(bucket, merged.raw(lower).raw(upper, Node.FIRST, upper.length).toArray());
+        write(bucket, Node.merge(lower, upper));
         buckets--;
     }
 }

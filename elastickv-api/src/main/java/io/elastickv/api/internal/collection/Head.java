@@ -3,6 +3,7 @@ package io.elastickv.api.internal.collection;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
@@ -89,10 +90,8 @@ public final class Head {
         if (!isHead(storeKey, string)) {
             return string;
         }
-        return UnsafeBytes.wrap(new Output(HEADER_BYTES + string.length())
-                .raw(header(storeKey, ValueType.STRING, 0))
-                .raw(UnsafeBytes.array(string))
-                .toArray());
+        byte[] header = header(storeKey, ValueType.STRING, 0);
+        return UnsafeBytes.wrap(ByteWriter.encode(out -> out.putRaw(header).putRaw(UnsafeBytes.array(string))));
     }
 
     /**

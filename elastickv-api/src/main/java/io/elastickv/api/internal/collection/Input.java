@@ -1,9 +1,13 @@
 package io.elastickv.api.internal.collection;
 
 import io.elastickv.api.InvalidRequestException;
+import io.elastickv.embedded.internal.codec.Varints;
 import java.util.Arrays;
 
-/** Reads the fields of a head, a page or an owner record, and checks each length against the remaining bytes. */
+/**
+ * A position in a head, a page or an owner record, which checks each length against the remaining bytes. Unlike a
+ * {@code ByteReader}, this class exposes the array and the offset, so that a {@link Node} can be searched in place.
+ */
 class Input {
     final byte[] bytes;
     int position;
@@ -24,17 +28,17 @@ class Input {
         return position < bytes.length;
     }
 
-    /** Reads a non-negative number that is stored with seven bits per byte, the lowest bits first. */
+    /** Reads a non-negative varint. */
     final long number() {
-        long value = 0;
-        for (int shift = 0; shift < 63 && position < bytes.length; shift += 7) {
-            byte next = bytes[position++];
-            value |= (long) (next & 0x7f) << shift;
-            if (next >= 0) {
-                return value;
-            }
+        if (position < bytes.length && bytes[position] >= 0) {
+            return bytes[position++]; // Most numbers have one byte, and a search reads two numbers per entry.
         }
-        throw damaged("a number is incomplete");
+        long value = Varints.get(bytes, position);
+        if (value < 0) {
+            throw damaged("a number is incomplete");
+        }
+        position = Varints.end(bytes, position);
+        return value;
     }
 
     /** Skips {@code length} bytes and returns the offset of the first one. */

@@ -1,5 +1,6 @@
 package io.elastickv.api.internal.collection;
 
+import io.elastickv.embedded.internal.codec.Varints;
 import java.util.Arrays;
 
 /**
@@ -113,16 +114,21 @@ final class Node extends Input {
     }
 
     static byte[] splice(byte[] node, int from, int to, byte[] entries) {
-        return new Output(node.length - (to - from) + entries.length)
-                .raw(node, 0, from)
-                .raw(entries)
-                .raw(node, to, node.length)
-                .toArray();
+        byte[] changed = new byte[node.length - (to - from) + entries.length];
+        System.arraycopy(node, 0, changed, 0, from);
+        System.arraycopy(entries, 0, changed, from, entries.length);
+        System.arraycopy(node, to, changed, from + entries.length, node.length - to);
+        return changed;
+    }
+
+    /** Returns a node with the entries of two nodes that have the same height. */
+    static byte[] merge(byte[] left, byte[] right) {
+        return splice(right, 0, FIRST, left);
     }
 
     /** Returns a node of the given height that consists of the given encoded entries. */
     static byte[] of(int height, byte[] entries) {
-        return new Output(FIRST + entries.length).number(height).raw(entries).toArray();
+        return splice(entries, 0, 0, new byte[] {(byte) height});
     }
 
     /** Returns the number of entries in a node and under its links. */
@@ -135,22 +141,20 @@ final class Node extends Input {
     }
 
     static byte[] encode(byte[] key, byte[] value) {
-        return new Output(Output.sizeOf(2L * key.length) + Output.sizeOf(value.length) + key.length + value.length)
-                .number(2L * key.length)
-                .number(value.length)
-                .raw(key)
-                .raw(value)
-                .toArray();
+        return encodeEntry(2L * key.length, key, value);
     }
 
     static byte[] encodeLink(byte[] key, long page, long count) {
-        int valueLength = Output.sizeOf(page) + Output.sizeOf(count);
-        return new Output(Output.sizeOf(2L * key.length) + 1 + key.length + valueLength)
-                .number(2L * key.length + 1)
-                .number(valueLength)
-                .raw(key)
-                .number(page)
-                .number(count)
-                .toArray();
+        byte[] value = new byte[Varints.sizeOf(page) + Varints.sizeOf(count)];
+        Varints.put(value, Varints.put(value, 0, page), count);
+        return encodeEntry(2L * key.length + 1, key, value);
+    }
+
+    private static byte[] encodeEntry(long keyField, byte[] key, byte[] value) {
+        byte[] entry = new byte[Varints.sizeOf(keyField) + Varints.sizeOf(value.length) + key.length + value.length];
+        int at = Varints.put(entry, Varints.put(entry, 0, keyField), value.length);
+        System.arraycopy(key, 0, entry, at, key.length);
+        System.arraycopy(value, 0, entry, at + key.length, value.length);
+        return entry;
     }
 }

@@ -5,8 +5,11 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.internal.HiddenKeys;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.Varints;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
@@ -41,9 +44,9 @@ public final class Owner {
     }
 
     static Bytes pageKey(int slot, long id, long page) {
-        Output name = new Output(Long.BYTES + Output.sizeOf(page));
-        return HiddenKeys.of(
-                HiddenKeys.PAGE, slot, name.raw(idBytes(id)).number(page).toArray());
+        byte[] name = Arrays.copyOf(idBytes(id), Long.BYTES + Varints.sizeOf(page));
+        Varints.put(name, Long.BYTES, page);
+        return HiddenKeys.of(HiddenKeys.PAGE, slot, name);
     }
 
     private static byte[] idBytes(long id) {
@@ -115,9 +118,10 @@ public final class Owner {
     }
 
     static Bytes encode(Bytes headKey, Collection<Subtree> detached) {
-        Output out = new Output(headKey.length() + 2).number(FORMAT).array(UnsafeBytes.array(headKey));
-        detached.forEach(subtree -> out.number(subtree.page()).number(subtree.height()));
-        return UnsafeBytes.wrap(out.toArray());
+        return UnsafeBytes.wrap(ByteWriter.encode(out -> {
+            out.putVarint(FORMAT).putBytes(UnsafeBytes.array(headKey));
+            detached.forEach(subtree -> out.putVarint(subtree.page()).putVarint(subtree.height()));
+        }));
     }
 
     private static Input open(Bytes record) {

@@ -3,6 +3,7 @@ package io.elastickv.api.internal.collection;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -96,15 +97,15 @@ public final class StoredCollection {
     }
 
     private byte[] encode(byte[] header) {
-        Output out = new Output(header.length + bodyCapacity()).raw(header);
-        out.number(pages.added).array(metadata).number(trees.size());
-        for (CountedTree tree : trees) {
-            out.number(tree.size()).array(tree.root());
-        }
-        if (table != null) {
-            table.writeTo(out);
-        }
-        return out.toArray();
+        return ByteWriter.encode(out -> {
+            out.putRaw(header).putVarint(pages.added).putBytes(metadata).putVarint(trees.size());
+            for (CountedTree tree : trees) {
+                out.putVarint(tree.size()).putBytes(tree.root());
+            }
+            if (table != null) {
+                table.writeTo(out);
+            }
+        });
     }
 
     public ValueType type() {

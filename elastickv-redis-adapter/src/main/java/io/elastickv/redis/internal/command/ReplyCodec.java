@@ -2,6 +2,9 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
@@ -27,30 +30,30 @@ final class ReplyCodec {
      * @throws IllegalArgumentException if the bytes are malformed
      */
     static Reply decode(Bytes bytes) {
-        return read(new Wire.In(bytes), 0);
+        return Wire.decode(bytes, in -> read(in, 0));
     }
 
-    private static void write(Wire.Out out, Reply reply, int depth) {
+    private static void write(ByteWriter out, Reply reply, int depth) {
         if (reply instanceof Reply.Bulk bulk) {
-            out.writeByte('$');
-            out.writeBytes(bulk.bytes());
+            out.putByte('$');
+            out.putBytes(bulk.bytes());
         } else if (reply instanceof Reply.Int integer) {
-            out.writeByte(':');
-            out.writeLong(integer.value());
+            out.putByte(':');
+            out.putLong(integer.value());
         } else if (reply instanceof Reply.Array array) {
             writeAll(out, '*', array.items(), depth);
         } else if (reply instanceof Reply.Simple simple) {
-            out.writeByte('+');
-            out.writeText(simple.line());
+            out.putByte('+');
+            Wire.putLatin1(out, simple.line());
         } else if (reply instanceof Reply.Null none) {
-            out.writeByte('_');
-            out.writeBoolean(none.array());
+            out.putByte('_');
+            out.putBoolean(none.array());
         } else if (reply instanceof Reply.Failure failure) {
-            out.writeByte('-');
-            out.writeText(failure.line());
+            out.putByte('-');
+            Wire.putLatin1(out, failure.line());
         } else if (reply instanceof Reply.Real real) {
-            out.writeByte(',');
-            out.writeLong(Double.doubleToLongBits(real.value()));
+            out.putByte(',');
+            out.putLong(Double.doubleToLongBits(real.value()));
         } else if (reply instanceof Reply.Dictionary dictionary) {
             writeAll(out, '%', dictionary.keysAndValues(), depth);
         } else if (reply instanceof Reply.Group group) {
@@ -58,87 +61,87 @@ final class ReplyCodec {
         } else if (reply instanceof Reply.Push push) {
             writeAll(out, '>', push.items(), depth);
         } else if (reply instanceof Reply.Bool bool) {
-            out.writeByte('#');
-            out.writeBoolean(bool.value());
+            out.putByte('#');
+            out.putBoolean(bool.value());
         } else if (reply instanceof Reply.BigNumber number) {
-            out.writeByte('(');
-            out.writeText(number.digits());
+            out.putByte('(');
+            Wire.putLatin1(out, number.digits());
         } else if (reply instanceof Reply.Verbatim verbatim) {
-            out.writeByte('=');
-            out.writeBytes(verbatim.bytes());
+            out.putByte('=');
+            out.putBytes(verbatim.bytes());
         } else if (reply instanceof Reply.Blocked blocked) {
-            out.writeByte('B');
+            out.putByte('B');
             writeBlocked(out, blocked, depth);
         } else {
-            out.writeByte('N');
+            out.putByte('N');
         }
     }
 
-    private static void writeAll(Wire.Out out, char kind, List<Reply> items, int depth) {
+    private static void writeAll(ByteWriter out, char kind, List<Reply> items, int depth) {
         if (depth == MAX_DEPTH) {
             write(out, Reply.error("ERR the reply is nested more than " + MAX_DEPTH + " levels deep"), depth);
             return;
         }
-        out.writeByte(kind);
-        out.writeInt(items.size());
+        out.putByte(kind);
+        out.putVarint(items.size());
         for (Reply item : items) {
             write(out, item, depth + 1);
         }
     }
 
-    private static void writeBlocked(Wire.Out out, Reply.Blocked blocked, int depth) {
-        out.writeInt(blocked.keys().size());
+    private static void writeBlocked(ByteWriter out, Reply.Blocked blocked, int depth) {
+        out.putVarint(blocked.keys().size());
         for (int i = 0; i < blocked.keys().size(); i++) {
-            out.writeBytes(UnsafeBytes.array(blocked.keys().get(i)));
-            out.writeLong(blocked.versions()[i]);
+            out.putBytes(UnsafeBytes.array(blocked.keys().get(i)));
+            out.putLong(blocked.versions()[i]);
         }
-        out.writeLong(blocked.timeoutMillis());
+        out.putLong(blocked.timeoutMillis());
         write(out, blocked.onTimeout(), depth + 1);
-        out.writeArguments(blocked.retryArguments() == null ? new byte[0][] : blocked.retryArguments());
+        Wire.putArguments(out, blocked.retryArguments() == null ? new byte[0][] : blocked.retryArguments());
     }
 
-    private static Reply read(Wire.In in, int depth) {
+    private static Reply read(ByteReader in, int depth) {
         if (depth > MAX_DEPTH) {
-            throw in.malformed();
+            throw new MalformedMessageException("a reply is nested too deeply");
         }
-        return switch (in.readByte()) {
-            case '$' -> Reply.bulk(in.readBytes());
-            case ':' -> Reply.integer(in.readLong());
+        return switch (in.getByte()) {
+            case '$' -> Reply.bulk(Wire.getBytes(in));
+            case ':' -> Reply.integer(in.getLong());
             case '*' -> Reply.array(readAll(in, depth));
-            case '+' -> Reply.simple(in.readText());
-            case '_' -> in.readBoolean() ? Replies.NULL_ARRAY : Replies.NULL;
-            case '-' -> Reply.error(in.readText());
-            case ',' -> Reply.real(Double.longBitsToDouble(in.readLong()));
+            case '+' -> Reply.simple(Wire.getLatin1(in));
+            case '_' -> in.getByte() != 0 ? Replies.NULL_ARRAY : Replies.NULL;
+            case '-' -> Reply.error(Wire.getLatin1(in));
+            case ',' -> Reply.real(Double.longBitsToDouble(in.getLong()));
             case '%' -> new Reply.Dictionary(readAll(in, depth));
             case '~' -> new Reply.Group(readAll(in, depth));
             case '>' -> new Reply.Push(readAll(in, depth));
-            case '#' -> new Reply.Bool(in.readBoolean());
-            case '(' -> new Reply.BigNumber(in.readText());
-            case '=' -> new Reply.Verbatim(in.readBytes());
+            case '#' -> new Reply.Bool(in.getByte() != 0);
+            case '(' -> new Reply.BigNumber(Wire.getLatin1(in));
+            case '=' -> new Reply.Verbatim(Wire.getBytes(in));
             case 'B' -> readBlocked(in, depth);
             case 'N' -> Replies.NONE;
-            default -> throw in.malformed();
+            default -> throw new MalformedMessageException("a reply has an unknown kind");
         };
     }
 
-    private static List<Reply> readAll(Wire.In in, int depth) {
+    private static List<Reply> readAll(ByteReader in, int depth) {
         List<Reply> items = new ArrayList<>();
-        for (int left = in.readCount(); left > 0; left--) {
+        for (int left = in.getLength(); left > 0; left--) {
             items.add(read(in, depth + 1));
         }
         return items;
     }
 
-    private static Reply readBlocked(Wire.In in, int depth) {
-        long[] versions = new long[in.readCount()];
+    private static Reply readBlocked(ByteReader in, int depth) {
+        long[] versions = new long[in.getLength()];
         List<Bytes> keys = new ArrayList<>();
         for (int i = 0; i < versions.length; i++) {
-            keys.add(UnsafeBytes.wrap(in.readBytes()));
-            versions[i] = in.readLong();
+            keys.add(UnsafeBytes.wrap(Wire.getBytes(in)));
+            versions[i] = in.getLong();
         }
-        long timeoutMillis = in.readLong();
+        long timeoutMillis = in.getLong();
         Reply onTimeout = read(in, depth + 1);
-        byte[][] retry = in.readArguments();
+        byte[][] retry = Wire.getArguments(in);
         return new Reply.Blocked(keys, versions, timeoutMillis, onTimeout, retry.length == 0 ? null : retry);
     }
 }

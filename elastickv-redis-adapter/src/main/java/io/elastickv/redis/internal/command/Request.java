@@ -3,6 +3,8 @@ package io.elastickv.redis.internal.command;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.internal.collection.Thresholds;
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,57 +39,59 @@ record Request(
     @Nullable
     Bytes encode() {
         return Wire.encode(out -> {
-            out.writeByte(FORMAT);
-            out.writeBoolean(mayBlock);
-            out.writeBytes(wokenBy == null ? new byte[0] : UnsafeBytes.array(wokenBy));
-            out.writeText(rules);
-            out.writeInt(watched.size());
-            watched.forEach((key, seen) -> {
-                out.writeBytes(UnsafeBytes.array(key));
-                out.writeLong(seen.version());
-                out.writeLong(seen.expiresAtMillis());
-            });
-            out.writeInt(steps.size());
+            out.putByte(FORMAT);
+            out.putBoolean(mayBlock);
+            out.putBytes(wokenBy == null ? new byte[0] : UnsafeBytes.array(wokenBy));
+            Wire.putLatin1(out, rules);
+            out.putVarint(watched.size());
+            if (!watched.isEmpty()) { // Saves an iterator for most requests.
+                watched.forEach((key, seen) -> {
+                    out.putBytes(UnsafeBytes.array(key));
+                    out.putLong(seen.version());
+                    out.putLong(seen.expiresAtMillis());
+                });
+            }
+            out.putVarint(steps.size());
             for (Step step : steps) {
-                out.writeByte(step.database());
-                out.writeBoolean(step.resp3());
-                out.writeArguments(step.arguments());
+                out.putByte(step.database());
+                out.putBoolean(step.resp3());
+                Wire.putArguments(out, step.arguments());
             }
             writeThresholds(out);
         });
     }
 
-    private void writeThresholds(Wire.Out out) {
+    private void writeThresholds(ByteWriter out) {
         boolean changed = !thresholds.equals(Thresholds.DEFAULT);
-        out.writeBoolean(changed);
+        out.putBoolean(changed);
         if (changed) {
-            out.writeLong(thresholds.hashFields());
-            out.writeLong(thresholds.hashValueBytes());
-            out.writeLong(thresholds.setIntegers());
-            out.writeLong(thresholds.sortedSetMembers());
-            out.writeLong(thresholds.sortedSetMemberBytes());
-            out.writeLong(thresholds.streamBlockEntries());
-            out.writeLong(thresholds.streamBlockBytes());
+            out.putLong(thresholds.hashFields());
+            out.putLong(thresholds.hashValueBytes());
+            out.putLong(thresholds.setIntegers());
+            out.putLong(thresholds.sortedSetMembers());
+            out.putLong(thresholds.sortedSetMemberBytes());
+            out.putLong(thresholds.streamBlockEntries());
+            out.putLong(thresholds.streamBlockBytes());
             // An adapter of cluster version 3 neither sends nor reads this last field.
             if (thresholds.sparseSketchBytes() != Thresholds.DEFAULT.sparseSketchBytes()) {
-                out.writeLong(thresholds.sparseSketchBytes());
+                out.putLong(thresholds.sparseSketchBytes());
             }
         }
     }
 
-    private static Thresholds readThresholds(Wire.In in) {
-        if (!in.readBoolean()) {
+    private static Thresholds readThresholds(ByteReader in) {
+        if (in.getByte() == 0) {
             return Thresholds.DEFAULT;
         }
         Thresholds read = new Thresholds(
-                in.readLong(),
-                in.readLong(),
-                in.readLong(),
-                in.readLong(),
-                in.readLong(),
-                in.readLong(),
-                in.readLong());
-        return in.hasMore() ? read.withSparseSketchBytes(in.readLong()) : read;
+                in.getLong(),
+                in.getLong(),
+                in.getLong(),
+                in.getLong(),
+                in.getLong(),
+                in.getLong(),
+                in.getLong());
+        return in.hasRemaining() ? read.withSparseSketchBytes(in.getLong()) : read;
     }
 
     /**
@@ -96,22 +100,23 @@ record Request(
      * @throws IllegalArgumentException if the bytes are malformed
      */
     static @Nullable Request decode(Bytes bytes) {
-        Wire.In in = new Wire.In(bytes);
-        if (in.readByte() != FORMAT) {
-            return null;
-        }
-        boolean mayBlock = in.readBoolean();
-        byte[] wokenBy = in.readBytes();
-        String rules = in.readText();
+        return bytes.length() > 0 && bytes.byteAt(0) != FORMAT ? null : Wire.decode(bytes, Request::read);
+    }
+
+    private static Request read(ByteReader in) {
+        in.expectVersion(FORMAT);
+        boolean mayBlock = in.getByte() != 0;
+        byte[] wokenBy = Wire.getBytes(in);
+        String rules = Wire.getLatin1(in);
         Map<Bytes, Watches.Seen> watched = new LinkedHashMap<>();
-        for (int left = in.readCount(); left > 0; left--) {
-            watched.put(UnsafeBytes.wrap(in.readBytes()), new Watches.Seen(in.readLong(), in.readLong()));
+        for (int left = in.getLength(); left > 0; left--) {
+            watched.put(UnsafeBytes.wrap(Wire.getBytes(in)), new Watches.Seen(in.getLong(), in.getLong()));
         }
         List<Step> steps = new ArrayList<>();
-        for (int left = in.readCount(); left > 0; left--) {
-            int database = in.readByte();
-            boolean resp3 = in.readBoolean();
-            steps.add(new Step(in.readArguments(), database, resp3));
+        for (int left = in.getLength(); left > 0; left--) {
+            int database = (byte) in.getByte();
+            boolean resp3 = in.getByte() != 0;
+            steps.add(new Step(Wire.getArguments(in), database, resp3));
         }
         return new Request(
                 steps,

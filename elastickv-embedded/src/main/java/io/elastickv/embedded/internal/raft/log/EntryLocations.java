@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.raft.log;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.Varints;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
@@ -22,11 +24,11 @@ final class EntryLocations {
 
     /** Decodes the result of {@link Builder#toBytes}. */
     EntryLocations(byte[] encoded) {
-        ByteBuffer in = ByteBuffer.wrap(encoded);
+        ByteReader in = ByteReader.from(ByteBuffer.wrap(encoded));
         long end = 0;
         for (int i = 0; in.hasRemaining(); i++) {
-            starts[i] = end + getLength(in);
-            end = starts[i] + getLength(in);
+            starts[i] = end + in.getVarint() * LogFormat.ALIGNMENT;
+            end = starts[i] + in.getVarint() * LogFormat.ALIGNMENT;
             ends[i] = end;
         }
     }
@@ -51,21 +53,10 @@ final class EntryLocations {
         return ends[last];
     }
 
-    private static long getLength(ByteBuffer in) {
-        long units = 0;
-        for (int shift = 0; ; shift += 7) {
-            byte next = in.get();
-            units |= (long) (next & 0x7f) << shift;
-            if (next >= 0) {
-                return units * LogFormat.ALIGNMENT;
-            }
-        }
-    }
-
     /** Collects locations. Each is stored as two varints: the gap after the previous entry, and the length. */
     static final class Builder {
 
-        private static final int MAX_LOCATION_BYTES = 20;
+        private static final int MAX_LOCATION_BYTES = 2 * Varints.MAX_BYTES;
 
         private byte[] bytes = new byte[0];
         private int length;
@@ -94,11 +85,7 @@ final class EntryLocations {
         }
 
         private void putLength(long value) {
-            long units = value / LogFormat.ALIGNMENT;
-            for (; units > 0x7f; units >>>= 7) {
-                bytes[length++] = (byte) (units | 0x80);
-            }
-            bytes[length++] = (byte) units;
+            length = Varints.put(bytes, length, value / LogFormat.ALIGNMENT);
         }
     }
 }

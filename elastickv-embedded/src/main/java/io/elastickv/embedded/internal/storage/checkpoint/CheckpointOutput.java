@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.storage.checkpoint;
 
+import io.elastickv.embedded.internal.codec.Varints;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,8 +19,6 @@ public final class CheckpointOutput implements EntrySink {
      * the disk for seconds and delay the syncs of the Raft log.
      */
     private static final long SYNC_BYTES = 8L << 20;
-
-    private static final int MAX_VARINT_BYTES = 10;
 
     private final NodeFile file;
     private final byte[] block;
@@ -70,27 +69,13 @@ public final class CheckpointOutput implements EntrySink {
 
     /** Writes {@code value} as an unsigned LEB128 varint. */
     public void putVarint(long value) throws IOException {
-        if (block.length - at < MAX_VARINT_BYTES) {
-            putVarintSlowly(value);
-            return;
+        if (block.length - at >= Varints.MAX_BYTES) {
+            at = Varints.put(block, at, value);
+        } else {
+            // The varint may continue in the next block.
+            byte[] varint = new byte[Varints.MAX_BYTES];
+            putBytes(varint, 0, Varints.put(varint, 0, value));
         }
-        int to = at;
-        long rest = value;
-        while ((rest & ~0x7fL) != 0) {
-            block[to++] = (byte) (rest | 0x80);
-            rest >>>= 7;
-        }
-        block[to++] = (byte) rest;
-        at = to;
-    }
-
-    private void putVarintSlowly(long value) throws IOException {
-        long rest = value;
-        while ((rest & ~0x7fL) != 0) {
-            putByte((int) (rest | 0x80));
-            rest >>>= 7;
-        }
-        putByte((int) rest);
     }
 
     /** Writes a range of {@code bytes} without a length prefix. */

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.storage.memory;
 
+import io.elastickv.embedded.internal.codec.Varints;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.storage.engine.Page;
 import java.util.Arrays;
@@ -238,14 +239,9 @@ final class KeyPage {
 
     /** Reads a variable-length integer at {@link #suffix}, and moves that field past the integer. */
     private int readLength() {
-        int value = 0;
-        for (int shift = 0; ; shift += 7) {
-            int next = bytes[suffix++];
-            value |= (next & 0x7f) << shift;
-            if (next >= 0) {
-                return value;
-            }
-        }
+        int value = (int) Varints.get(bytes, suffix);
+        suffix = Varints.end(bytes, suffix);
+        return value;
     }
 
     private static int putRecord(byte[] bytes, int at, byte[] key, int shared) {
@@ -255,25 +251,10 @@ final class KeyPage {
     }
 
     private static int putHeader(byte[] bytes, int at, int shared, int suffixLength) {
-        return putLength(bytes, putLength(bytes, at, shared), suffixLength);
-    }
-
-    private static int putLength(byte[] bytes, int offset, int value) {
-        int at = offset;
-        int rest = value;
-        while (rest >= 0x80) {
-            bytes[at++] = (byte) (rest | 0x80);
-            rest >>>= 7;
-        }
-        bytes[at] = (byte) rest;
-        return at + 1;
+        return Varints.put(bytes, Varints.put(bytes, at, shared), suffixLength);
     }
 
     private static int headerBytes(int shared, int suffixLength) {
-        return lengthBytes(shared) + lengthBytes(suffixLength);
-    }
-
-    private static int lengthBytes(int value) {
-        return value < 1 << 7 ? 1 : value < 1 << 14 ? 2 : 3;
+        return Varints.sizeOf(shared) + Varints.sizeOf(suffixLength);
     }
 }

@@ -31,14 +31,27 @@ public final class ByteWriter {
 
     /** Returns the encoded size of {@code record} in bytes. */
     public static int sizeOf(Writable record) {
+        return Math.toIntExact(count(record));
+    }
+
+    private static long count(Writable record) {
         ByteWriter counter = new ByteWriter(null);
         record.writeTo(counter);
-        return Math.toIntExact(counter.counted);
+        return counter.counted;
     }
 
     /** Encodes {@code record} into a new array, which the caller owns. */
     public static byte[] encode(Writable record) {
-        byte[] bytes = new byte[sizeOf(record)];
+        return fill(new byte[sizeOf(record)], record);
+    }
+
+    /** Encodes {@code record} into a new array, or returns null if the record needs more than {@code maxBytes}. */
+    public static byte @Nullable [] encodeIfFits(Writable record, int maxBytes) {
+        long size = count(record);
+        return size > maxBytes ? null : fill(new byte[(int) size], record);
+    }
+
+    private static byte[] fill(byte[] bytes, Writable record) {
         ByteBuffer target = ByteBuffer.wrap(bytes);
         record.writeTo(into(target));
         if (target.hasRemaining()) {
@@ -95,7 +108,7 @@ public final class ByteWriter {
     /** Writes the value as an unsigned LEB128 integer, which takes at most ten bytes. */
     public ByteWriter putVarint(long value) {
         if (target == null) {
-            counted += (63 - Long.numberOfLeadingZeros(value | 1)) / 7 + 1;
+            counted += Varints.sizeOf(value);
             return this;
         }
         long rest = value;

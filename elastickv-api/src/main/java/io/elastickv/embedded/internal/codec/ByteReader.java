@@ -27,6 +27,14 @@ public final class ByteReader {
     }
 
     /**
+     * Returns a reader for a caller that reports malformed input with its own message. The reader advances the buffer's
+     * position. If the input ends inside a number, the reader throws {@link BufferUnderflowException}.
+     */
+    public static ByteReader from(ByteBuffer source) {
+        return new ByteReader(source);
+    }
+
+    /**
      * Decodes a record that occupies all of {@code bytes}. Error messages use {@code what} as the name of the record.
      */
     public static <T> T decode(String what, byte[] bytes, Function<ByteReader, T> fields) {
@@ -157,6 +165,22 @@ public final class ByteReader {
      */
     public int getCount(int minBytes) {
         return atMost(getVarint(), source.remaining() / minBytes);
+    }
+
+    /**
+     * Reads a length like {@code getCount(1)}, but accepts any varint of up to five bytes, even if a shorter encoding
+     * exists. The formats of the Redis adapter allow such lengths.
+     */
+    public int getLength() {
+        long value = 0;
+        for (int shift = 0; shift < Integer.SIZE; shift += 7) {
+            byte next = source.get();
+            value |= (next & 0x7fL) << shift;
+            if (next >= 0) {
+                return atMost(value, source.remaining());
+            }
+        }
+        throw new MalformedMessageException("malformed varint before offset " + source.position());
     }
 
     /** Reads {@code count} elements, each of which must occupy at least one byte. */
