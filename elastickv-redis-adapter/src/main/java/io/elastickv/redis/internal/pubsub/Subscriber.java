@@ -7,9 +7,6 @@ import io.elastickv.api.internal.Message;
 import io.elastickv.api.internal.MessageBus;
 import io.elastickv.api.internal.MessageBus.Scope;
 import io.elastickv.redis.internal.acl.User;
-import io.elastickv.redis.internal.command.ClientState;
-import io.elastickv.redis.internal.command.CommandException;
-import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.glob.Glob;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
@@ -49,6 +46,19 @@ public final class Subscriber {
     private static final Set<String> ALLOWED_WHILE_SUBSCRIBED =
             Set.of("subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe ping quit reset".split(" "));
 
+    /** The state that a subscriber reads from its client. */
+    public interface Client {
+        /** Returns whether the client selected protocol version 3 (RESP3). */
+        boolean resp3();
+
+        /** Returns the client's user with its current rules, or null if the client has not authenticated. */
+        @Nullable
+        User user();
+
+        /** Returns the client's address as {@code host:port}. */
+        String remoteAddress();
+    }
+
     /** The operations that a subscriber needs from its connection. */
     public interface Connection {
         /** Schedules a task on the connection's event loop. May be called from any thread. */
@@ -62,6 +72,9 @@ public final class Subscriber {
 
         /** Sends the buffered replies. */
         void flush();
+
+        /** Closes the connection immediately. May be called from any thread. */
+        void kill();
     }
 
     private record Delivery(Entry entry, Message message) {}
@@ -139,7 +152,7 @@ public final class Subscriber {
         }
     }
 
-    private final ClientState client;
+    private final Client client;
     private final Connection connection;
 
     /** The subscriptions as of the last command that has arrived, even if that command has not run yet. */
@@ -162,7 +175,7 @@ public final class Subscriber {
     private volatile Backlog.@Nullable Account account;
 
     /** Creates the subscriber of a client, which has no subscriptions yet. */
-    public Subscriber(ClientState client, Connection connection) {
+    public Subscriber(Client client, Connection connection) {
         this.client = client;
         this.connection = connection;
         for (Scope scope : Scope.values()) {
@@ -199,16 +212,9 @@ public final class Subscriber {
         return size.get() > 0 && !client.resp3();
     }
 
-    /**
-     * Checks that the client's subscriptions allow a command.
-     *
-     * @throws CommandException if the command is not allowed
-     */
-    public void checkAllowed(CommandSpec spec) {
-        if (isRestricted() && !ALLOWED_WHILE_SUBSCRIBED.contains(spec.fullName())) {
-            throw new CommandException("ERR Can't execute '" + spec.fullName()
-                    + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
-        }
+    /** Returns whether the client's subscriptions allow the command with the given full name. */
+    public boolean allows(String command) {
+        return !isRestricted() || ALLOWED_WHILE_SUBSCRIBED.contains(command);
     }
 
     Connection connection() {
@@ -306,7 +312,7 @@ public final class Subscriber {
                     client.remoteAddress(),
                     reason);
             dropInbox();
-            connection.execute(client::kill);
+            connection.execute(connection::kill);
         }
     }
 

@@ -239,7 +239,10 @@ final class CommandPipeline {
             call.spec = spec;
             client.lastCommand(spec);
             Permissions.check(client, spec, arguments);
-            client.subscriber().checkAllowed(spec);
+            if (!client.subscriber().allows(spec.fullName())) {
+                throw new CommandException("ERR Can't execute '" + spec.fullName() + "': only (P|S)SUBSCRIBE /"
+                        + " (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
+            }
             Bytes[] keys = spec.keysOf(call);
             RequestSizes.checkKeys(keys.length);
             kept.check(kept.of(spec, call));

@@ -19,15 +19,12 @@ import org.jspecify.annotations.Nullable;
  * The state of a connected client. The state is modified on the connection's event loop and may be read from any
  * thread.
  */
-final class Session implements ClientState {
+final class Session implements ClientState, Subscriber.Client {
 
     /** The operations that a session needs from its connection. */
     interface Control extends Subscriber.Connection {
         /** See {@link ClientState#closeAfterReplies()}. */
         void closeAfterReplies();
-
-        /** See {@link ClientState#kill()}. */
-        void kill();
 
         /** Notifies the connection that the client has authenticated, or that it must authenticate again. */
         void authenticated(boolean value);
