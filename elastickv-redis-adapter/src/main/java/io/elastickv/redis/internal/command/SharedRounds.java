@@ -1,10 +1,10 @@
 package io.elastickv.redis.internal.command;
 
+import io.elastickv.api.internal.BatchTrigger;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -14,9 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Lets the work of several connections share one store operation, which is called a round. Only a limited number of
  * rounds run at a time. Work that arrives while the limit is reached waits for the next round. Thread-safe.
  *
- * <p>Clients often send their next commands as soon as they have the replies. If only one round runs at a time and the
- * next round started at once, these clients would just miss that round, and each round would serve only half of the
- * clients. The next round therefore waits briefly, until as much new work has arrived as the last round has answered.
+ * <p>If only one round runs at a time, the next round waits briefly, until as much new work has arrived as the last
+ * round has answered (see {@link BatchTrigger}).
  *
  * @param <T> the work of one connection
  * @param <R> the result of a round
@@ -46,57 +45,6 @@ final class SharedRounds<T, R> {
     /** A round waits for more work for at most this time, and for at most half the duration of the previous round. */
     private static final long MAX_GATHERING_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    /** Starts the round that takes the place of a running round. Only the first call of {@link #run} has an effect. */
-    private final class Successor implements Runnable {
-        // Guarded by the enclosing instance.
-        private boolean started;
-        private int missingWork;
-        private @Nullable Future<?> timer;
-
-        /** Makes the successor start after the given time at the latest. */
-        void startWithin(long nanos) {
-            synchronized (SharedRounds.this) {
-                cancelTimer();
-                try {
-                    timer = started ? null : executor.schedule(this, nanos, TimeUnit.NANOSECONDS);
-                } catch (RejectedExecutionException closed) {
-                    // The adapter has closed its connections, so nobody waits for the work.
-                }
-            }
-        }
-
-        /** Makes the successor wait for new work. Returns false if the successor should not wait. */
-        boolean gather(int expectedWork) {
-            synchronized (SharedRounds.this) {
-                if (started || isRoundFull()) {
-                    return false;
-                }
-                missingWork = expectedWork;
-                gathering = this;
-                return true;
-            }
-        }
-
-        @Override
-        public void run() {
-            synchronized (SharedRounds.this) {
-                if (started) {
-                    return;
-                }
-                started = true;
-                gathering = null;
-                cancelTimer();
-            }
-            scheduleRound();
-        }
-
-        private void cancelTimer() {
-            if (timer != null) {
-                timer.cancel(false);
-            }
-        }
-    }
-
     private final Operation<T, R> operation;
     private final int maxRunning;
     private final ScheduledExecutorService executor;
@@ -106,8 +54,8 @@ final class SharedRounds<T, R> {
     private long waitingKeys;
     private long waitingBytes;
 
-    /** The next round if that round is waiting for more work, and otherwise null. */
-    private @Nullable Successor gathering;
+    /** The trigger of the next round if that round is waiting for more work, and otherwise null. */
+    private @Nullable BatchTrigger gathering;
 
     /** The number of rounds that are running or about to start. */
     private int running;
@@ -126,7 +74,7 @@ final class SharedRounds<T, R> {
             waitingKeys += keys;
             waitingBytes += bytes;
             if (gathering != null) {
-                start = --gathering.missingWork <= 0 || isRoundFull() ? gathering : null;
+                start = gathering.countArrival() || isRoundFull() ? gathering::fire : null;
             } else if (running < maxRunning && waiting.size() == 1) {
                 // If other work was already waiting, then a round is going to start and will take this work too.
                 running++;
@@ -157,8 +105,11 @@ final class SharedRounds<T, R> {
             return;
         }
         long startNanos = System.nanoTime();
-        Successor next = new Successor();
-        next.startWithin(TimeUnit.MILLISECONDS.toNanos(MAX_DELAY_MILLIS));
+        BatchTrigger next = new BatchTrigger(this, Futures.delaysOn(executor), fired -> {
+            gathering = null;
+            return this::scheduleRound;
+        });
+        next.fireWithin(TimeUnit.MILLISECONDS.toNanos(MAX_DELAY_MILLIS));
         CompletableFuture<R> outcome;
         try {
             outcome = operation.start(round);
@@ -167,7 +118,7 @@ final class SharedRounds<T, R> {
         }
         Futures.whenDone(outcome, (result, failure) -> {
             // The wait must begin before the replies are sent, or the first new work would not be counted.
-            boolean gathers = maxRunning == 1 && failure == null && next.gather(round.size());
+            boolean gathers = maxRunning == 1 && failure == null && gather(next, round.size());
             for (T work : round) {
                 if (failure == null) {
                     operation.succeeded(work, result);
@@ -176,11 +127,20 @@ final class SharedRounds<T, R> {
                 }
             }
             if (gathers) {
-                next.startWithin(Math.min(MAX_GATHERING_NANOS, (System.nanoTime() - startNanos) / 2));
+                next.fireWithin(Math.min(MAX_GATHERING_NANOS, (System.nanoTime() - startNanos) / 2));
             } else {
-                next.run();
+                next.fire();
             }
         });
+    }
+
+    /** Makes the next round wait for new work. Returns false if that round is full or has already started. */
+    private synchronized boolean gather(BatchTrigger next, int expectedWork) {
+        if (isRoundFull() || !next.expect(expectedWork).isWaiting()) {
+            return false;
+        }
+        gathering = next;
+        return true;
     }
 
     private synchronized List<T> takeRound() {

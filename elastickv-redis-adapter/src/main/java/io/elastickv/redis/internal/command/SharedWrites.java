@@ -1,6 +1,7 @@
 package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.internal.BatchTrigger;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -9,8 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -57,15 +56,10 @@ final class SharedWrites {
     private record Write(Request.Step step, CompletableFuture<Reply> reply) {}
 
     /** The writes that wait for one running request. Guarded by the enclosing instance. */
-    private static final class Followers {
-        final List<Write> writes = new ArrayList<>();
-
-        @Nullable
-        Future<?> timer;
-    }
+    private record Followers(List<Write> writes, BatchTrigger trigger) {}
 
     private final Sender sender;
-    private final ScheduledExecutorService timers;
+    private final BatchTrigger.Delays delays;
     private final long maxDelayNanos;
 
     /** The followers of the latest request of each target, for as long as that request runs. Guarded by this. */
@@ -74,7 +68,7 @@ final class SharedWrites {
     /** @param timeout the timeout of a request, of which a write waits at most a tenth before its request starts */
     SharedWrites(Sender sender, ScheduledExecutorService timers, Duration timeout) {
         this.sender = sender;
-        this.timers = timers;
+        this.delays = Futures.delaysOn(timers);
         this.maxDelayNanos = Math.min(MAX_DELAY.toNanos(), TimeUnit.NANOSECONDS.convert(timeout) / 10);
     }
 
@@ -95,49 +89,40 @@ final class SharedWrites {
         Target target = new Target(key, addsData);
         Write write = new Write(step, new CompletableFuture<>());
         Followers followers;
+        boolean first;
         boolean due;
         synchronized (this) {
-            due = !running.containsKey(target);
-            followers = running.computeIfAbsent(target, idle -> new Followers());
+            boolean idle = !running.containsKey(target);
+            followers = running.computeIfAbsent(target, this::newFollowers);
+            first = followers.writes.isEmpty();
             followers.writes.add(write);
-            due = due || followers.writes.size() >= MAX_COMMANDS || !ensureTimer(target, followers);
+            due = followers.trigger.countArrival() || idle;
         }
         if (due) {
-            start(target, followers);
+            followers.trigger.fire();
+        } else if (first) {
+            followers.trigger.fireWithin(maxDelayNanos);
         }
         return write.reply;
     }
 
-    /** Limits the time for which the followers wait. Returns false if the adapter is closing and has no timers. */
-    private boolean ensureTimer(Target target, Followers followers) {
-        try {
-            if (followers.timer == null) {
-                followers.timer = timers.schedule(() -> start(target, followers), maxDelayNanos, TimeUnit.NANOSECONDS);
-            }
-            return true;
-        } catch (RejectedExecutionException closed) {
-            return false;
-        }
+    private Followers newFollowers(Target target) {
+        List<Write> writes = new ArrayList<>();
+        return new Followers(
+                writes, new BatchTrigger(this, delays, fired -> take(target, writes)).expect(MAX_COMMANDS));
     }
 
-    /** Sends waiting writes as the next request of their target. Does nothing if the writes have been sent already. */
-    private void start(Target target, Followers waiting) {
-        Followers next = new Followers();
-        synchronized (this) {
-            if (waiting.writes.isEmpty()) {
-                running.remove(target, waiting);
-                return;
-            }
-            if (!running.replace(target, waiting, next)) {
-                return;
-            }
-            if (waiting.timer != null) {
-                waiting.timer.cancel(false);
-            }
+    /** Makes the waiting writes the next request of their target, and returns the action that sends the request. */
+    private Runnable take(Target target, List<Write> writes) {
+        if (writes.isEmpty()) {
+            running.remove(target);
+            return () -> {};
         }
-        Futures.whenDone(send(target.key, waiting.writes), (result, failure) -> {
-            deliver(target.key, waiting.writes, result, failure);
-            start(target, next);
+        Followers next = newFollowers(target);
+        running.put(target, next);
+        return () -> Futures.whenDone(send(target.key, writes), (result, failure) -> {
+            deliver(target.key, writes, result, failure);
+            next.trigger.fire();
         });
     }
 

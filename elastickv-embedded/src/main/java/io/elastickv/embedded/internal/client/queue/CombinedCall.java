@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * The operations of one node that share a call of the queue function.
  *
- * @param lastArrival the number of operations that had arrived at the queue on this node when the call was assembled
+ * @param lastArrival the number of waiters that had arrived at the queue on this node when the call was assembled
  */
 record CombinedCall(
         List<PendingOperation<Enqueue, Long>> enqueues,

@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.BatchTrigger;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.queue.QueueRequest.Action;
 import io.elastickv.embedded.internal.client.queue.QueueRequest.Enqueue;
@@ -56,7 +57,9 @@ final class QueueCalls {
     /** The waiters for which no call has confirmed yet that the queue is empty. Their timeout cannot end the wait. */
     private final Set<Waiter> unchecked = new LinkedHashSet<>();
 
+    /** The number of waiters that have been added. */
     private long arrivals;
+
     private boolean mayHaveMessages;
     private boolean skipEnqueues;
     private boolean retired;
@@ -70,36 +73,37 @@ final class QueueCalls {
     /** The value of {@link #arrivals} at the last failure. A waiter that arrived later gets a call of its own. */
     private long arrivalsBeforeFailure;
 
-    /**
-     * The value that {@link #arrivals} should reach before the next request is sent to the leader. Threads whose
-     * operations have just completed often submit their next operation at once. The next request waits briefly for
-     * these operations, which would otherwise arrive just too late and have to wait for the request after it.
-     */
-    private long awaitedArrivals;
+    /** Delays the next call briefly, until the callers that were answered last have submitted their next operations. */
+    private BatchTrigger gathering;
 
-    private volatile Runnable stopGathering = () -> {};
     private volatile Runnable stopSleeping = () -> {};
 
     QueueCalls(NodeQueues node, QueueKeys keys) {
         this.node = node;
         this.store = node.direct;
         this.keys = keys;
+        this.gathering = gather(0);
+    }
+
+    private BatchTrigger gather(int operations) {
+        return new BatchTrigger(this, store::after, fired -> this::advance).expect(operations);
     }
 
     // The three methods that add an operation return false if this instance has retired. The caller must call advance()
     // after adding an operation.
 
     synchronized boolean addEnqueue(PendingOperation<Enqueue, Long> enqueue) {
-        arrivals++;
+        gathering.countArrival();
         return !retired && enqueues.add(enqueue);
     }
 
     synchronized boolean addSettlement(PendingOperation<Settlement, Boolean> settlement) {
-        arrivals++;
+        gathering.countArrival();
         return !retired && settlements.add(settlement);
     }
 
     synchronized boolean addWaiter(Waiter waiter) {
+        gathering.countArrival();
         waiter.arrival = ++arrivals;
         mayHaveMessages = true;
         return !retired && waiters.add(waiter) && unchecked.add(waiter);
@@ -147,11 +151,13 @@ final class QueueCalls {
     void advance() {
         List<CompletableFuture<?>> late = new ArrayList<>();
         CombinedCall call;
+        BatchTrigger gathered;
         boolean idle;
         synchronized (this) {
-            if (calling != null || retired || arrivals < awaitedArrivals) {
+            if (calling != null || retired || gathering.isWaiting()) {
                 return;
             }
+            gathered = gathering;
             call = nextCall(late);
             calling = call == null ? null : new CompletableFuture<>();
             idle = call == null && waiters.isEmpty();
@@ -164,7 +170,7 @@ final class QueueCalls {
                 + ": the operation had no effect. It timed out behind earlier operations, because the queue's shard is"
                 + " slow or unavailable.")));
         if (call != null) {
-            stopGathering.run();
+            gathered.fire(); // Only cancels the timer, because a call is now in flight.
             send(call);
         } else if (idle) {
             stopSleeping.run();
@@ -235,10 +241,9 @@ final class QueueCalls {
     private void answered(CombinedCall call, QueueAnswer answer) {
         synchronized (this) {
             lastFailure = null;
-            awaitedArrivals = arrivals
-                    + call.enqueues().size()
+            gathering = gather(call.enqueues().size()
                     + call.settlements().size()
-                    + answer.deliveries().size();
+                    + answer.deliveries().size());
         }
         for (int i = 0; i < call.enqueues().size(); i++) {
             call.enqueues().get(i).result().complete(answer.ids().get(i));
@@ -383,15 +388,14 @@ final class QueueCalls {
      *     callers have had their chance to submit operations, and a longer wait would only leave the queue idle.
      */
     private void endCall(CombinedCall call, boolean onlyCallbacks) {
-        long awaited;
+        BatchTrigger next;
         synchronized (this) {
-            awaited = arrivals < awaitedArrivals ? awaitedArrivals : 0;
+            next = gathering.isWaiting() ? gathering : null;
         }
-        if (awaited != 0) {
-            long pauseNanos = Math.min(MAX_GATHERING_NANOS, (store.nanoTime() - call.beganNanos()) / 2);
-            stopGathering = store.after(pauseNanos, () -> endGathering(awaited));
+        if (next != null) {
+            next.fireWithin(Math.min(MAX_GATHERING_NANOS, (store.nanoTime() - call.beganNanos()) / 2));
             if (onlyCallbacks) {
-                node.store.callback(() -> endGathering(awaited));
+                node.store.callback(next::fire);
             }
         }
         CompletableFuture<Boolean> ended;
@@ -401,14 +405,5 @@ final class QueueCalls {
         }
         advance();
         ended.complete(true);
-    }
-
-    private void endGathering(long awaited) {
-        synchronized (this) {
-            if (awaitedArrivals == awaited) {
-                awaitedArrivals = 0;
-            }
-        }
-        advance();
     }
 }

@@ -15,7 +15,7 @@ final class Waiter {
     /** Whether the messages go to a blocked thread or to a listener's handler, and not to a callback. */
     final boolean blocking;
 
-    /** The position in the order in which the queue's operations have arrived. */
+    /** The position in the order in which the queue's waiters have arrived. */
     long arrival;
 
     /** Whether the timeout has passed, and the consumer only waits for its first check of the queue. */

@@ -6,11 +6,13 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.BatchTrigger;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
@@ -41,6 +43,9 @@ import org.jspecify.annotations.Nullable;
 public final class CallExecutor {
 
     private static final int CALL_OVERHEAD_BYTES = 1024;
+
+    /** A batch waits for more calls for at most this time, and for at most the duration of the previous batch. */
+    private static final long MAX_GATHERING_NANOS = 5_000_000L;
 
     final Store store;
     final Coordinators coordinators;
@@ -259,8 +264,8 @@ public final class CallExecutor {
             queue.runningBatches++;
             return () -> startBatch(queue);
         }
-        Gathering complete = queue.callArrived();
-        return complete == null ? () -> {} : () -> endGathering(complete);
+        BatchTrigger gathering = queue.gathering;
+        return gathering != null && gathering.countArrival() ? gathering::fire : () -> {};
     }
 
     private static List<Bytes> claimedKeys(QueuedCall<?> call) {
@@ -364,22 +369,20 @@ public final class CallExecutor {
 
     /**
      * Answers the calls of a batch and starts the next batch. The next batch may first wait briefly for more calls (see
-     * {@link Gathering}).
+     * {@link BatchTrigger}).
      */
     void batchSucceeded(CallBatch batch, List<QueuedCall<?>> calls, long batchNanos) {
-        Gathering gathering;
+        BatchTrigger gathering = null;
         synchronized (this) {
             CallQueue queue = batch.queue.current();
             queue.history = newHistory();
             queue.lastBatchNanos = batchNanos;
-            gathering = batch.hasLearnedKeys() ? null : queue.beginGathering(batch.declaredKeys, calls.size());
-            if (gathering != null) {
-                queues.retain(gathering.keys, queue);
+            if (!batch.hasLearnedKeys() && queue.decideToGather(calls.size())) {
+                gathering = gather(queue, batch.declaredKeys, calls.size());
             }
         }
         if (gathering != null) {
-            gathering.cancelTimer =
-                    store.after(Math.min(batchNanos, Gathering.MAX_NANOS), () -> endGathering(gathering));
+            gathering.fireWithin(Math.min(batchNanos, MAX_GATHERING_NANOS));
         }
         completedCalls.add(calls.size());
         calls.forEach(call -> call.confirm(store));
@@ -388,17 +391,18 @@ public final class CallExecutor {
         }
     }
 
-    private void endGathering(Gathering gathering) {
-        synchronized (this) {
-            if (gathering.ended) {
-                return;
-            }
-            gathering.ended = true;
-            gathering.queue.current().gatheringEnded(gathering);
-            queues.release(gathering.keys);
-        }
-        gathering.cancelTimer.run();
-        startBatch(gathering.queue);
+    /**
+     * Makes the next batch of a queue wait for more calls. The answered callers will probably call again with the same
+     * keys. Those keys stay assigned to the queue during the wait, so that the new calls find the queue.
+     */
+    private BatchTrigger gather(CallQueue queue, Collection<Bytes> keys, int expectedCalls) {
+        queues.retain(keys, queue);
+        queue.gathering = new BatchTrigger(this, store::after, fired -> {
+            queue.current().gatheringEnded(fired, expectedCalls);
+            queues.release(keys);
+            return () -> startBatch(queue);
+        });
+        return queue.gathering.expect(expectedCalls);
     }
 
     /** Returns the batch's unanswered calls to their places in the queue, and starts another batch after a pause. */

@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.client.txn;
 
-import io.elastickv.api.Bytes;
-import java.util.Collection;
+import io.elastickv.api.internal.BatchTrigger;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +30,9 @@ final class CallQueue {
      */
     int singleCalls;
 
-    private @Nullable Gathering gathering;
+    /** The trigger of the next batch if that batch is waiting for more calls, and otherwise null. */
+    @Nullable
+    BatchTrigger gathering;
 
     /**
      * The number of upcoming batches that start without waiting for more calls. The count is set when such a wait was
@@ -80,38 +81,19 @@ final class CallQueue {
         return this;
     }
 
-    /**
-     * Begins a short wait for the callers of a finished batch to send their next calls. Returns null if waiting is
-     * unlikely to be worthwhile.
-     */
-    @Nullable
-    Gathering beginGathering(Collection<Bytes> keys, int answeredCalls) {
+    /** Decides whether the next batch waits briefly for the callers of a finished batch to send their next calls. */
+    boolean decideToGather(int answeredCalls) {
         if (batchesWithoutGathering > 0) {
             batchesWithoutGathering--;
-            return null;
+            return false;
         }
         int callers = answeredCalls + waiting.size();
-        if (answeredCalls == 0 || callers < 2 || callers > CallBatch.MAX_CALLS || runningBatches > 1) {
-            return null;
-        }
-        gathering = new Gathering(this, keys, answeredCalls);
-        return gathering;
+        return answeredCalls > 0 && callers >= 2 && callers <= CallBatch.MAX_CALLS && runningBatches <= 1;
     }
 
-    /**
-     * Records the arrival of a call, and checks whether the queue can stop waiting for more calls. After a batch has
-     * answered, say, 10 calls, the queue may delay the next batch briefly until 10 new calls have arrived. A
-     * {@link Gathering} object represents that delay. This method returns the object when the tenth call arrives, so
-     * that the caller can end the delay, and returns null for all other calls.
-     */
-    @Nullable
-    Gathering callArrived() {
-        return gathering != null && ++gathering.arrivedCalls == gathering.answeredCalls ? gathering : null;
-    }
-
-    void gatheringEnded(Gathering ended) {
+    void gatheringEnded(BatchTrigger ended, int expectedCalls) {
         gathering = gathering == ended ? null : gathering;
-        boolean futile = 2 * ended.arrivedCalls < ended.answeredCalls;
+        boolean futile = 2 * ended.missing() > expectedCalls;
         batchesWithoutGathering = futile ? nextPause : 0;
         nextPause = futile ? Math.min(2 * nextPause + 1, MAX_BATCHES_WITHOUT_GATHERING) : 0;
     }
