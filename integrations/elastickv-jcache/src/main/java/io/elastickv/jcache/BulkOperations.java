@@ -2,7 +2,6 @@ package io.elastickv.jcache;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.jcache.Operations.Mode;
-import io.elastickv.jcache.PendingLoads.Load;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -50,11 +49,12 @@ record BulkOperations<K, V>(EntryStore<K, V> store, Backend<K, V> backend, Opera
         if (!backend.hasLoader()) {
             return Map.of();
         }
-        Map<Bytes, Load> loads = new HashMap<>();
+        Map<Bytes, CacheLoad> loads = new HashMap<>();
         try (var held = single.lock(keys)) {
             try {
                 for (K key : keys) {
-                    Load load = loads.computeIfAbsent(store.encodeKey(key), at -> store.loads.begin(at, replace));
+                    CacheLoad load =
+                            loads.computeIfAbsent(store.encodeKey(key), at -> new CacheLoad(store.loads, at, replace));
                     if (mustStore) {
                         load.checkRegistered();
                     }
@@ -67,7 +67,7 @@ record BulkOperations<K, V>(EntryStore<K, V> store, Backend<K, V> backend, Opera
                 });
                 return loaded;
             } finally {
-                loads.values().forEach(Load::close);
+                loads.values().forEach(CacheLoad::close);
             }
         }
     }
@@ -102,7 +102,7 @@ record BulkOperations<K, V>(EntryStore<K, V> store, Backend<K, V> backend, Opera
     }
 
     void removeAll() {
-        store.loads.cancelAll();
+        Calls.run(store.loads::cancelAll);
         List<K> page = new ArrayList<>();
         for (var entry : store.map.entries()) {
             page.add(store.key(entry.getKey()));

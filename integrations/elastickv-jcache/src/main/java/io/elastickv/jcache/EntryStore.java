@@ -14,7 +14,7 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.Versioned;
-import io.elastickv.jcache.PendingLoads.Load;
+import io.elastickv.api.internal.PendingLoads;
 import java.security.SecureRandom;
 import java.util.Collection;
 import java.util.List;
@@ -33,7 +33,7 @@ final class EntryStore<K, V> {
 
     final DistributedMap<Bytes, Bytes> map;
     final long origin = new SecureRandom().nextLong();
-    final PendingLoads loads;
+    final PendingLoads<Bytes> loads;
     private final ElastickvNode node;
     private final Class<K> keyType;
     private final Class<V> valueType;
@@ -43,7 +43,7 @@ final class EntryStore<K, V> {
     EntryStore(NodeCacheManager manager, String name, Configuration<K, V> settings) {
         node = manager.node();
         map = manager.mapOf(name);
-        loads = new PendingLoads(node, map);
+        loads = manager.loadsOf(map);
         keyType = settings.getKeyType();
         valueType = settings.getValueType();
         if (settings instanceof CodecConfiguration<K, V> coded) {
@@ -93,7 +93,7 @@ final class EntryStore<K, V> {
      */
     <R> R transact(
             Bytes key,
-            @Nullable Load load,
+            @Nullable CacheLoad load,
             boolean mayBeSlow,
             BiFunction<Transaction, @Nullable Versioned<Bytes>, R> body) {
         Bytes at = map.storeKey(key);

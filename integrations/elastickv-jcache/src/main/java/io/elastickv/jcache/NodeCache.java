@@ -207,7 +207,7 @@ final class NodeCache<K, V> implements Cache<K, V> {
     @Override
     public void clear() {
         checkOpen();
-        store.loads.cancelAll();
+        Calls.run(store.loads::cancelAll);
         Calls.run(store.map::clear);
     }
 

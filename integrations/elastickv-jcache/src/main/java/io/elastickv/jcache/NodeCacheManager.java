@@ -6,6 +6,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.internal.PendingLoads;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
@@ -112,8 +113,12 @@ final class NodeCacheManager implements CacheManager {
     @Override
     public synchronized void destroyCache(String name) {
         find(name).ifPresent(NodeCache::close);
-        new PendingLoads(node, mapOf(name)).cancelAll();
+        Calls.run(loadsOf(mapOf(name))::cancelAll);
         Calls.run(mapOf(name)::clear);
+    }
+
+    PendingLoads<Bytes> loadsOf(DistributedMap<Bytes, Bytes> entries) {
+        return new PendingLoads<>(node, "jcache.loads|", entries);
     }
 
     @Override

@@ -6,7 +6,6 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.Versioned;
 import io.elastickv.jcache.Draft.Intent;
-import io.elastickv.jcache.PendingLoads.Load;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -152,7 +151,7 @@ final class Operations<K, V> {
             Versioned<Bytes> found = store.read(at);
             countRead(mode, found, startNanos);
             while (true) {
-                try (Load load = mayLoad && found == null ? store.loads.begin(at, false) : null) {
+                try (CacheLoad load = mayLoad && found == null ? new CacheLoad(store.loads, at, false) : null) {
                     Optional<Outcome<R>> outcome = runAndStore(key, at, found, load, operation, startNanos);
                     if (outcome.isPresent()) {
                         return finish(outcome.get());
@@ -180,7 +179,7 @@ final class Operations<K, V> {
             K key,
             Bytes at,
             @Nullable Versioned<Bytes> found,
-            @Nullable Load load,
+            @Nullable CacheLoad load,
             Function<Draft<K, V>, R> operation,
             long startNanos) {
         Draft<K, V> draft = new Draft<>(key, found, store, backend);
@@ -240,7 +239,7 @@ final class Operations<K, V> {
      * Such tracking is set up in advance, and only for the requested keys. If the loader returns an additional key on
      * its own initiative, {@code load} is null for that key.
      */
-    void storeLoaded(Bytes key, V value, boolean replace, @Nullable Load load) {
+    void storeLoaded(Bytes key, V value, boolean replace, @Nullable CacheLoad load) {
         long startNanos = System.nanoTime();
         Change change = new Change(Intent.LOAD, store.encodeValue(value));
         try (var held = locks.lock(List.of(key))) {
@@ -301,7 +300,7 @@ final class Operations<K, V> {
             Bytes key,
             @Nullable Versioned<Bytes> found,
             Change change,
-            @Nullable Load load,
+            @Nullable CacheLoad load,
             long startNanos) {
         if (change.intent == Intent.SET || change.intent == Intent.LOAD) {
             return put(transaction, key, found, change, load, startNanos);
@@ -325,7 +324,7 @@ final class Operations<K, V> {
             Bytes key,
             @Nullable Versioned<Bytes> found,
             Change change,
-            @Nullable Load load,
+            @Nullable CacheLoad load,
             long startNanos) {
         boolean fromApplication = change.intent == Intent.SET;
         Duration life = ask(found == null ? policy::getExpiryForCreation : policy::getExpiryForUpdate);

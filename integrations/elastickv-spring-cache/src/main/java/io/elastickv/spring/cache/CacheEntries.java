@@ -2,15 +2,22 @@ package io.elastickv.spring.cache;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.elastickv.api.Batch;
+import io.elastickv.api.BatchResult;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.Condition;
 import io.elastickv.api.DistributedMap;
+import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.Limits;
 import io.elastickv.api.OverloadedException;
+import io.elastickv.api.PutOptions;
 import io.elastickv.api.Versioned;
+import io.elastickv.api.internal.PendingLoads;
+import io.elastickv.api.internal.PendingLoads.Marker;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -18,6 +25,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,11 +51,14 @@ final class CacheEntries implements BackgroundWrites.Target {
 
     static final Found ABSENT = new Found(null, 0);
 
+    private static final Log LOG = LogFactory.getLog(CacheEntries.class);
+
     private final String name;
     private final CacheSettings settings;
     private final Codec<Optional<Object>> codec;
     private final DistributedMap<String, Bytes> map;
-    private final PendingLoads markers;
+    private final KeyValueStore store;
+    private final PendingLoads<String> markers;
     private final CacheMemory.Account memory;
     private final CacheCounters counters;
     private final @Nullable IdleExpiry idleExpiry;
@@ -57,7 +69,8 @@ final class CacheEntries implements BackgroundWrites.Target {
         this.settings = settings;
         this.codec = settings.valueCodec();
         this.map = settings.open(node, MAP_PREFIX + name, Codecs.bytes());
-        this.markers = new PendingLoads(node, map, settings);
+        this.store = node.store();
+        this.markers = new PendingLoads<>(node, "spring.loads.", map);
         this.memory = memory.open(map.name(), settings.maxBytes());
         this.counters = counters;
         this.idleExpiry = settings.timeToIdle()
@@ -203,9 +216,9 @@ final class CacheEntries implements BackgroundWrites.Target {
         if (before.value != null) {
             return before.value;
         }
-        Optional<Condition> marker = Optional.empty();
+        Optional<Marker> marker = Optional.empty();
         try {
-            marker = memory.hasRoom() ? Optional.of(markers.begin(key)) : marker;
+            marker = memory.hasRoom() ? Optional.of(markers.begin(key, Bytes.empty())) : marker;
         } catch (OverloadedException e) {
             memory.refused(e);
         }
@@ -219,15 +232,15 @@ final class CacheEntries implements BackgroundWrites.Target {
             value = loader.get();
             Bytes encoded = encode(value.orElse(null));
             try {
-                Condition unchanged = marker.get();
+                Marker begun = marker.get();
                 stored = countCommit(memory.writeIfRoom(
-                        key, encoded, () -> markers.commit(key, unchanged, before.version, encoded)));
+                        key, encoded, () -> storeLoaded(key, begun, before.version, encoded)));
             } catch (OverloadedException e) {
                 stored = count(refused(e));
             }
         } finally {
             if (!stored) {
-                markers.abort(key, marker.get());
+                abort(marker.get());
             }
         }
         return stored ? value : Objects.requireNonNullElse(read(key).value, value);
@@ -247,33 +260,91 @@ final class CacheEntries implements BackgroundWrites.Target {
                 return completedFuture(key)
                         .thenCompose(any -> loader.get())
                         .thenCompose(value -> commitAsync(key, marker.get(), before.version, value))
-                        .exceptionallyCompose(failure -> markers.abortAsync(key, marker.get())
+                        .exceptionallyCompose(failure -> markers.abortAsync(marker.get())
                                 .thenCompose(any -> CompletableFuture.failedFuture(failure)));
             });
         });
     }
 
-    private CompletableFuture<Optional<Condition>> beginAsync(String key) {
+    private CompletableFuture<Optional<Marker>> beginAsync(String key) {
         if (!memory.hasRoom()) {
             return completedFuture(Optional.empty());
         }
-        return markers.beginAsync(key).thenApply(Optional::of).exceptionally(failure -> {
+        return markers.beginAsync(key, Bytes.empty()).thenApply(Optional::of).exceptionally(failure -> {
             refused(failure);
             return Optional.empty();
         });
     }
 
     private CompletableFuture<Optional<Object>> commitAsync(
-            String key, Condition marker, long version, Optional<Object> value) {
+            String key, Marker marker, long version, Optional<Object> value) {
         Bytes encoded = encode(value.orElse(null));
-        return memory.writeIfRoomAsync(key, encoded, () -> markers.commitAsync(key, marker, version, encoded))
+        return memory.writeIfRoomAsync(key, encoded, () -> storeLoadedAsync(key, marker, version, encoded))
                 .thenApply(this::countCommit)
                 .exceptionally(failure -> count(refused(failure)))
                 .thenCompose(stored -> stored
                         ? completedFuture(value)
-                        : markers.abortAsync(key, marker)
+                        : markers.abortAsync(marker)
                                 .thenCompose(any -> readAsync(key))
                                 .thenApply(found -> Objects.requireNonNullElse(found.value, value)));
+    }
+
+    /**
+     * Ends a load and tries to store the loaded value. If the load was cancelled or the entry has changed in the
+     * meantime, the value is not stored.
+     *
+     * @param version the version of the entry before the load, or 0 if the entry was absent. An existing entry is
+     *     loaded again only if its value cannot be decoded.
+     * @return whether the value was stored
+     */
+    private boolean storeLoaded(String key, Marker marker, long version, Bytes value) {
+        boolean stored = isStored(store.execute(ending(key, marker, version, value)));
+        if (settings.isBounded()) {
+            MapTrimming.enforceMaxSize(map);
+        }
+        return stored;
+    }
+
+    private CompletableFuture<Boolean> storeLoadedAsync(String key, Marker marker, long version, Bytes value) {
+        return store.async()
+                .execute(ending(key, marker, version, value))
+                .thenApply(CacheEntries::isStored)
+                .thenCompose(stored -> settings.isBounded()
+                        ? MapTrimming.enforceMaxSizeAsync(map).thenApply(any -> stored)
+                        : completedFuture(stored));
+    }
+
+    /**
+     * Ends a load without storing a value, and deletes the marker key that registered the load. If the deletion fails,
+     * the marker does no harm and expires later.
+     */
+    private void abort(Marker marker) {
+        boolean interrupted = Thread.interrupted();
+        try {
+            markers.abort(marker);
+        } catch (ElastickvException e) {
+            LOG.debug("A load marker of " + map.name() + " could not be deleted. The marker will expire.", e);
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private Batch ending(String key, Marker marker, long version, Bytes value) {
+        Condition asRead = version == 0 ? Condition.absent() : Condition.versionIs(version);
+        return Batch.builder()
+                .require(marker.key(), marker.unchanged())
+                .put(
+                        map.storeKey(key),
+                        value,
+                        PutOptions.defaults().when(asRead).expiry(settings.expiry()))
+                .delete(marker.key())
+                .build();
+    }
+
+    private static boolean isStored(BatchResult ended) {
+        return ended.applied() && ended.results().get(0).applied();
     }
 
     /** Returns whether values are stored at present, as opposed to being skipped for lack of memory. */
