@@ -4,11 +4,11 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.LockHolder;
 import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.client.ApiMapping;
+import io.elastickv.embedded.internal.client.ShardPolls;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.command.CoordinationAnswer;
 import io.elastickv.embedded.internal.command.CoordinationQuery;
-import io.elastickv.embedded.internal.common.Futures;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -30,7 +30,7 @@ final class LeaderObserver implements Watch.Registration {
     private volatile boolean closed;
 
     LeaderObserver(Store store, String name, Consumer<Optional<LockHolder>> listener, Executor listeners) {
-        this.store = store.direct().withTimeout(SessionPolls.TIMEOUT);
+        this.store = store.direct();
         this.name = name;
         this.listener = listener;
         this.listeners = listeners;
@@ -55,8 +55,9 @@ final class LeaderObserver implements Watch.Registration {
         if (closed || store.hasEnded()) {
             return;
         }
-        Futures.consume(
-                read(store, name, knownToken),
+        ShardPolls.send(
+                store,
+                through -> read(through, name, knownToken),
                 leader -> {
                     long token = leader.map(holder -> holder.fence().token()).orElse(0L);
                     if (token == knownToken) {
@@ -65,7 +66,7 @@ final class LeaderObserver implements Watch.Registration {
                         listeners.execute(() -> deliver(leader, token));
                     }
                 },
-                failure -> store.after(SessionPolls.RETRY_NANOS, () -> poll(knownToken)));
+                () -> poll(knownToken));
     }
 
     private void deliver(Optional<LockHolder> leader, long token) {

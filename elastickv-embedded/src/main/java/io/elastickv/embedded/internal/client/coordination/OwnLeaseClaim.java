@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.client.coordination;
 
+import io.elastickv.embedded.internal.client.ShardPolls;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.CoordinationAnswer;
 import io.elastickv.embedded.internal.command.CoordinationQuery;
@@ -69,11 +70,13 @@ final class OwnLeaseClaim extends Claim {
     }
 
     private void awaitTurn() {
-        if (granted.isDone() || store.hasEnded()) {
-            return;
+        if (!granted.isDone() && !store.hasEnded()) {
+            ShardPolls.send(store, this::readTurn, answer -> awaitTurn(), this::awaitTurn);
         }
-        CompletableFuture<Long> polled = store.withTimeout(SessionPolls.TIMEOUT)
-                .read(
+    }
+
+    private CompletableFuture<Long> readTurn(Store through) {
+        return through.read(
                         new CoordinationQuery.Turn(wanted.slot(), wanted.encodedName(), ticket.id()),
                         CoordinationAnswer.Turn.class)
                 .thenCompose(turn -> {
@@ -81,8 +84,6 @@ final class OwnLeaseClaim extends Claim {
                     boolean settled = granted.isDone() || (turn.token() == Ticket.WAITING && !turn.stale());
                     return settled ? CompletableFuture.completedFuture(turn.token()) : renew();
                 });
-        Futures.consume(
-                polled, answer -> awaitTurn(), failure -> store.after(SessionPolls.RETRY_NANOS, this::awaitTurn));
     }
 
     @Override

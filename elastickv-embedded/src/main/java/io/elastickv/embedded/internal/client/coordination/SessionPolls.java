@@ -1,11 +1,10 @@
 package io.elastickv.embedded.internal.client.coordination;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.client.ShardPolls;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.CoordinationAnswer;
 import io.elastickv.embedded.internal.command.CoordinationQuery;
-import io.elastickv.embedded.internal.common.Futures;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
@@ -19,9 +18,6 @@ import org.jspecify.annotations.Nullable;
  * polls after a split or a merge. Runs on the node's {@link SerialExecutor}.
  */
 final class SessionPolls {
-    static final Duration TIMEOUT = Duration.ofSeconds(5);
-    static final long RETRY_NANOS = 100_000_000L;
-
     /** A poll in flight, with the slots that the poll is expected to cover. */
     private static final class Poll {
         final int firstSlot;
@@ -40,7 +36,7 @@ final class SessionPolls {
     private final List<Poll> polls = new ArrayList<>();
 
     SessionPolls(Store store, long session, Consumer<CoordinationAnswer.TicketState> listener) {
-        this.store = store.withTimeout(TIMEOUT);
+        this.store = store;
         this.session = session;
         this.listener = listener;
     }
@@ -79,15 +75,16 @@ final class SessionPolls {
     private Poll start(int slot, int firstSlot, int lastSlot, long afterVersion) {
         Poll poll = new Poll(firstSlot, lastSlot);
         polls.add(poll);
-        Futures.consume(
-                store.read(
+        ShardPolls.send(
+                store,
+                through -> through.read(
                         new CoordinationQuery.News(slot, session, firstSlot, lastSlot, afterVersion),
                         CoordinationAnswer.News.class),
                 news -> answered(poll, news),
-                failure -> store.after(RETRY_NANOS, () -> {
+                () -> {
                     polls.remove(poll);
                     cover(firstSlot, lastSlot);
-                }));
+                });
         return poll;
     }
 

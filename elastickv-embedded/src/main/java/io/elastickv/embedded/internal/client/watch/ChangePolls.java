@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.client.watch;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.client.ShardPolls;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.BlockWatchCommand;
 import io.elastickv.embedded.internal.command.ChangePosition;
@@ -29,24 +30,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Polls the shards for the changes of all watches of a node. Subscribers that watch the same keys and have read up to
  * the same change share one query. Thread-safe.
  */
 public final class ChangePolls {
-    private static final Logger LOG = LoggerFactory.getLogger(ChangePolls.class);
-
-    static final long RETRY_NANOS = 100_000_000L;
-
-    /**
-     * The timeout of a poll. A shard delays its response for up to a second while waiting for changes. The
-     * application's request timeout may be shorter than that delay, so polls need their own timeout.
-     */
-    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
-
     /**
      * The callbacks of a subscriber that waits for a poll. The subscriber is notified only once, at the first of these
      * events:
@@ -86,7 +75,7 @@ public final class ChangePolls {
     /** @param listeners the executor that calls the subscribers */
     public ChangePolls(Store store, Executor listeners, Supplier<String> clusterId) {
         this.listeners = listeners;
-        this.store = store.withTimeout(POLL_TIMEOUT);
+        this.store = store.withTimeout(ShardPolls.TIMEOUT);
         this.clusterId = clusterId;
     }
 
@@ -199,13 +188,13 @@ public final class ChangePolls {
 
     /** Waits briefly for cluster version 3. A node that has just started may not know the cluster's version yet. */
     private static CompletableFuture<Boolean> pauseForUpgrade(Store store, long deadlineNanos) {
-        if (store.hasEnded() || deadlineNanos - store.nanoTime() < RETRY_NANOS) {
+        if (store.hasEnded() || deadlineNanos - store.nanoTime() < ShardPolls.RETRY_NANOS) {
             return CompletableFuture.failedFuture(new UnavailableException(
                     "a watch with previous values needs a running node and cluster version 3; wait until the cluster"
                             + " has formed and all nodes have been upgraded"));
         }
         CompletableFuture<Boolean> paused = new CompletableFuture<>();
-        store.after(RETRY_NANOS, () -> paused.complete(true));
+        store.after(ShardPolls.RETRY_NANOS, () -> paused.complete(true));
         return paused;
     }
 
@@ -228,8 +217,9 @@ public final class ChangePolls {
         if (!isWanted(pollKey)) {
             return;
         }
-        Futures.consume(
-                query(store, query, store.deadlineNanos()),
+        ShardPolls.send(
+                store,
+                through -> query(through, query, through.deadlineNanos()),
                 answer -> {
                     if (answer.status() == Changes.Status.NOTHING_NEW) {
                         updateLags(pollKey, WatchLag.Range::caughtUp);
@@ -238,15 +228,9 @@ public final class ChangePolls {
                         take(pollKey).forEach(receiver -> receiver.answer.accept(answer));
                     }
                 },
-                failure -> {
-                    LOG.debug("the changes of slot {} could not be read; retrying", query.slot(), failure);
-                    if (store.hasEnded()) {
-                        take(pollKey).forEach(receiver -> receiver.end.accept(failure));
-                    } else {
-                        updateLags(pollKey, lag -> lag.behind(store.nanoTime()));
-                        store.after(RETRY_NANOS, () -> run(pollKey, query));
-                    }
-                });
+                () -> run(pollKey, query),
+                () -> updateLags(pollKey, lag -> lag.behind(store.nanoTime())),
+                failure -> take(pollKey).forEach(receiver -> receiver.end.accept(failure)));
     }
 
     private synchronized void updateLags(PollKey pollKey, Consumer<WatchLag.Range> update) {

@@ -4,12 +4,12 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Change;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.client.ShardPolls;
 import io.elastickv.embedded.internal.command.CursorRange;
 import io.elastickv.embedded.internal.command.KeyChange;
 import io.elastickv.embedded.internal.command.KeySelector;
 import io.elastickv.embedded.internal.command.SlotAnswer.Changes;
 import io.elastickv.embedded.internal.command.SlotQuery;
-import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.servicestate.Feeds;
 import java.util.List;
 import java.util.UUID;
@@ -18,16 +18,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Fetches the changes for one subscriber, with one long poll for each shard. All methods run as tasks of the
  * subscriber's {@link Delivery}.
  */
 final class ChangeStream<K, V> {
-    private static final Logger LOG = LoggerFactory.getLogger(ChangeStream.class);
-
     /**
      * The interval at which a watch replaces all its long polls (requests that wait for changes) with one new poll per
      * shard.
@@ -292,14 +288,13 @@ final class ChangeStream<K, V> {
      */
     private <T> void retry(Supplier<CompletableFuture<T>> call, Consumer<T> then) {
         Object requested = generation;
-        Futures.consume(call.get(), result -> submit(requested, () -> then.accept(result)), failure -> {
-            LOG.debug("the state of a watch could not be read; retrying", failure);
-            if (polls.store().hasEnded()) {
-                end(failure);
-            } else {
-                polls.store().after(ChangePolls.RETRY_NANOS, () -> submit(requested, () -> retry(call, then)));
-            }
-        });
+        ShardPolls.send(
+                polls.store(),
+                through -> call.get(),
+                result -> submit(requested, () -> then.accept(result)),
+                () -> submit(requested, () -> retry(call, then)),
+                () -> {},
+                this::end);
     }
 
     private void submit(Object requested, Runnable task) {
