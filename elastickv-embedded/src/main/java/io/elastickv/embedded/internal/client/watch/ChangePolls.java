@@ -153,15 +153,16 @@ public final class ChangePolls {
 
     private static CompletableFuture<List<CursorRange>> latestPositions(
             Store store, KeySelector keys, int first, int last, List<CursorRange> found) {
+        long deadlineNanos = store.deadlineNanos();
         return query(
                         store,
                         new SlotQuery.Changes(keys, List.of(new CursorRange(first, last, ChangePosition.NOW)), false),
-                        store.deadlineNanos())
+                        deadlineNanos)
                 .thenCompose(answer -> {
                     answer.parts().forEach(part -> found.add(part.next()));
                     int reached = found.get(found.size() - 1).last();
                     return reached < last
-                            ? latestPositions(store, keys, reached + 1, last, found)
+                            ? latestPositions(store.until(deadlineNanos), keys, reached + 1, last, found)
                             : CompletableFuture.completedFuture(found);
                 });
     }
