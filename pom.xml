@@ -116,6 +116,12 @@
         <!-- Compile-time checks. Error Prone 2.42.0 is the last release that runs on JDK 17. -->
         <errorprone.version>2.42.0</errorprone.version>
         <nullaway.version>0.14.3</nullaway.version>
+        <!-- ArrayRecordComponent is off, because keys and values are byte arrays with a documented owner, and the
+             records that hold them are never compared. -->
+        <errorprone.flags>-Xep:InlineMeSuggester:OFF -Xep:MissingSummary:OFF -Xep:StringSplitter:OFF -Xep:EffectivelyPrivate:OFF -Xep:ArrayRecordComponent:OFF</errorprone.flags>
+        <!-- The profile "checks" turns these checks on. -->
+        <spotless.phase>none</spotless.phase>
+        <japicmp.phase>none</japicmp.phase>
         <surefire.version>3.5.6</surefire.version>
         <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
@@ -431,47 +437,13 @@
                                  processing: no annotation processor claims JUnit's annotations.
                                  classfile: some dependencies use annotations that are not on the class path.
                                  serial: the project does not use Java serialization.
-                                 try: some resources are declared only so that they are closed.
-                                 ArrayRecordComponent: keys and values are byte arrays with a documented owner, and
-                                 the records that hold them are never compared. -->
+                                 try: some resources are declared only so that they are closed. -->
                             <arg>-Xlint:all,-processing,-classfile,-serial,-try</arg>
                             <!-- By default, the JVM generates code when a string concatenation first runs. On a node
                                  with little CPU time, that stalls requests during the first split or replica move. -->
                             <arg>-XDstringConcat=inline</arg>
-                            <arg>-XDcompilePolicy=simple</arg>
-                            <arg>--should-stop=ifError=FLOW</arg>
-                            <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                            <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:InlineMeSuggester:OFF -Xep:MissingSummary:OFF -Xep:StringSplitter:OFF -Xep:EffectivelyPrivate:OFF -Xep:ArrayRecordComponent:OFF</arg>
                         </compilerArgs>
-                        <annotationProcessorPaths>
-                            <path>
-                                <groupId>com.google.errorprone</groupId>
-                                <artifactId>error_prone_core</artifactId>
-                                <version>${errorprone.version}</version>
-                            </path>
-                            <path>
-                                <groupId>com.uber.nullaway</groupId>
-                                <artifactId>nullaway</artifactId>
-                                <version>${nullaway.version}</version>
-                            </path>
-                        </annotationProcessorPaths>
                     </configuration>
-                    <executions>
-                        <execution>
-                            <id>default-testCompile</id>
-                            <configuration>
-                                <compilerArgs>
-                                    <arg>-Xlint:all,-processing,-classfile,-serial,-try</arg>
-                                    <arg>-XDcompilePolicy=simple</arg>
-                                    <arg>--should-stop=ifError=FLOW</arg>
-                                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                                    <!-- NullAway is disabled, because tests are in @NullMarked packages but pass
-                                         null on purpose. -->
-                                    <arg>-Xplugin:ErrorProne -XepCompilingTestOnlyCode -Xep:NullAway:OFF -Xep:InlineMeSuggester:OFF -Xep:MissingSummary:OFF -Xep:StringSplitter:OFF -Xep:EffectivelyPrivate:OFF -Xep:ArrayRecordComponent:OFF</arg>
-                                </compilerArgs>
-                            </configuration>
-                        </execution>
-                    </executions>
                 </plugin>
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
@@ -694,7 +666,7 @@
                         <goals>
                             <goal>check</goal>
                         </goals>
-                        <phase>verify</phase>
+                        <phase>${spotless.phase}</phase>
                     </execution>
                 </executions>
             </plugin>
@@ -702,6 +674,60 @@
     </build>
 
     <profiles>
+        <!-- The static checks: Error Prone, NullAway, the formatting and the compatibility with each release. -->
+        <profile>
+            <id>checks</id>
+            <properties>
+                <spotless.phase>process-sources</spotless.phase>
+                <japicmp.phase>verify</japicmp.phase>
+            </properties>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-compiler-plugin</artifactId>
+                        <configuration>
+                            <compilerArgs combine.children="append">
+                                <arg>-XDcompilePolicy=simple</arg>
+                                <arg>--should-stop=ifError=FLOW</arg>
+                                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                            </compilerArgs>
+                            <annotationProcessorPaths>
+                                <path>
+                                    <groupId>com.google.errorprone</groupId>
+                                    <artifactId>error_prone_core</artifactId>
+                                    <version>${errorprone.version}</version>
+                                </path>
+                                <path>
+                                    <groupId>com.uber.nullaway</groupId>
+                                    <artifactId>nullaway</artifactId>
+                                    <version>${nullaway.version}</version>
+                                </path>
+                            </annotationProcessorPaths>
+                        </configuration>
+                        <executions>
+                            <execution>
+                                <id>default-compile</id>
+                                <configuration>
+                                    <compilerArgs combine.children="append">
+                                        <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true ${errorprone.flags}</arg>
+                                    </compilerArgs>
+                                </configuration>
+                            </execution>
+                            <execution>
+                                <id>default-testCompile</id>
+                                <configuration>
+                                    <compilerArgs combine.children="append">
+                                        <!-- Tests are in @NullMarked packages, but pass null on purpose. -->
+                                        <arg>-Xplugin:ErrorProne -XepCompilingTestOnlyCode -Xep:NullAway:OFF ${errorprone.flags}</arg>
+                                    </compilerArgs>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
         <!-- Only the warnings of JDK 17 fail the build. A newer javac has additional kinds of warnings. -->
         <profile>
             <id>jdk-18-and-newer</id>
@@ -878,7 +904,7 @@
                         <executions>
                             <execution>
                                 <id>4d3ea7a</id>
-                                <phase>verify</phase>
+                                <phase>${japicmp.phase}</phase>
                                 <goals>
                                     <goal>cmp</goal>
                                 </goals>
@@ -910,7 +936,7 @@
                         <executions>
                             <execution>
                                 <id>385b628a</id>
-                                <phase>verify</phase>
+                                <phase>${japicmp.phase}</phase>
                                 <goals>
                                     <goal>cmp</goal>
                                 </goals>
@@ -942,7 +968,7 @@
                         <executions>
                             <execution>
                                 <id>d1ad5c86</id>
-                                <phase>verify</phase>
+                                <phase>${japicmp.phase}</phase>
                                 <goals>
                                     <goal>cmp</goal>
                                 </goals>
