@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.ShardInfo;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.LocalCluster;
 import io.lettuce.core.RedisURI;
@@ -36,7 +37,7 @@ class RedisModesIT {
     static void startCluster() throws IOException {
         cluster = LocalCluster.builder().nodes(3).shards(6).startAndAwaitReady();
         for (ElastickvNode node : cluster.running()) {
-            await().atMost(SharedNode.TIMEOUT).until(NodeInternals.of(node)::isFourthVersionActive);
+            await().atMost(SharedNode.TIMEOUT).until(() -> NodeInternals.of(node).isActive(ClusterFeature.HYPERLOGLOG));
             CLUSTERED.add(start(node, RedisAdapter.Mode.CLUSTER));
             STANDALONE.add(start(node, RedisAdapter.Mode.STANDALONE));
         }

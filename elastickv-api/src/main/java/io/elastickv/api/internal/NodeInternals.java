@@ -87,17 +87,15 @@ public interface NodeInternals {
         }
     }
 
-    /** Returns whether this node knows that the cluster has activated cluster version 3. */
-    boolean supportsCollections();
+    /** Returns whether this node knows that the cluster has activated the feature. */
+    boolean isActive(ClusterFeature feature);
 
-    /** Returns whether this node knows that the cluster has activated cluster version 4. */
-    default boolean isFourthVersionActive() {
-        return false;
-    }
+    /** Returns a future that completes when the feature is active, or fails after a timeout. */
+    CompletableFuture<?> whenActive(ClusterFeature feature);
 
-    /** Returns a future that completes when {@link #isFourthVersionActive} is true, or fails after a timeout. */
-    default CompletableFuture<?> awaitFourthVersion() {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException("cluster version 4"));
+    /** Returns whether {@link ClusterFeature#COLLECTIONS} is active. */
+    default boolean supportsCollections() {
+        return isActive(ClusterFeature.COLLECTIONS);
     }
 
     /**

@@ -8,6 +8,7 @@ import io.elastickv.api.ImportResult;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.ConfiguredPaths;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.client.Store;
@@ -185,7 +186,7 @@ public final class BackupService implements Backups, AutoCloseable {
             try {
                 export(
                         file,
-                        node.version.isAtLeast(ClusterVersion.SECOND) ? prefix : Bytes.empty(),
+                        node.version.isActive(ClusterFeature.EXPORT_BY_PREFIX) ? prefix : Bytes.empty(),
                         timeout,
                         progress -> {});
                 Set<Bytes> shown = new HashSet<>();

@@ -16,13 +16,11 @@ import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.WriteResult;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.HiddenKeys;
-import io.elastickv.embedded.internal.client.RequiredVersion;
 import io.elastickv.embedded.internal.client.ScanCalls;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.client.queue.QueueBackups;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -100,7 +98,7 @@ final class Importer {
         BackupContents contents = new BackupContents(files, file, listener);
         BackupInfo info = contents.info();
         if (contents.hasHiddenEntries()) {
-            store.await(false, ThirdVersion::await);
+            store.await(false, here -> here.whenActive(ClusterFeature.HIDDEN_KEYS));
             awaitVersionOfQueues(contents);
         }
         if (mode == ImportMode.INTO_EMPTY) {
@@ -145,13 +143,13 @@ final class Importer {
 
     /** Waits for cluster version 4 if the backup has a queue that the nodes of an earlier release could not read. */
     private void awaitVersionOfQueues(BackupContents contents) {
-        if (store.isActive(ClusterVersion.FOURTH)) {
+        if (store.isActive(ClusterFeature.EXTENDED_QUEUES)) {
             return;
         }
         contents.forEach((key, value, expiresAtMillis) -> {
             if (HiddenKeys.spaceOf(key) == HiddenKeys.QUEUE
-                    && QueueBackups.needsFourthVersion(UnsafeBytes.wrap(key), UnsafeBytes.wrap(value))) {
-                store.await(false, here -> RequiredVersion.await(here, ClusterVersion.FOURTH));
+                    && QueueBackups.needsExtendedQueues(UnsafeBytes.wrap(key), UnsafeBytes.wrap(value))) {
+                store.await(false, here -> here.whenActive(ClusterFeature.EXTENDED_QUEUES));
             }
         });
     }
@@ -251,7 +249,7 @@ final class Importer {
     /** Checks that the store is empty. Uses a scan because a count would include keys that have just expired. */
     private void checkEmpty(long deadlineNanos) {
         checkEmpty(HiddenKeys.VISIBLE, deadlineNanos);
-        for (byte space = 1; HiddenKeys.isSpace(space) && store.isActive(ClusterVersion.THIRD); space++) {
+        for (byte space = 1; HiddenKeys.isSpace(space) && store.isActive(ClusterFeature.HIDDEN_KEYS); space++) {
             if (EntryCount.holdsApplicationData(space)) {
                 checkEmpty(space, deadlineNanos);
             }

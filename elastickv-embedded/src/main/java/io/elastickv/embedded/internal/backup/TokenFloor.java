@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.backup;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.RestoreMarker;
@@ -56,6 +57,6 @@ record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) 
      * </ul>
      */
     private boolean hasLocks() {
-        return version.isAtLeast(ClusterVersion.SECOND);
+        return version.isActive(ClusterFeature.LOCKS);
     }
 }

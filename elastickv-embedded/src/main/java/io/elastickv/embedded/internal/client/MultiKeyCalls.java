@@ -11,13 +11,13 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.internal.CallMemory;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.StoredValue;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.routing.Completion;
 import io.elastickv.embedded.internal.routing.Requests;
 import io.elastickv.embedded.internal.routing.RouteTable;
@@ -249,7 +249,7 @@ public final class MultiKeyCalls {
         Call<BatchResult> call = ShardCalls.command(
                 checked.slot(), checked.command(), checked.bytes(), CommandResult.BatchDone.class, SlotBatch::result);
         return checked.command().steps().stream().anyMatch(Command.IncrementOrCreate.class::isInstance)
-                ? ShardCalls.since(ClusterVersion.SECOND, call)
+                ? ShardCalls.since(ClusterFeature.INCREMENT_OR_CREATE, call)
                 : call;
     }
 }

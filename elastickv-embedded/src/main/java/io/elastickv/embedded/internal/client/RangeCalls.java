@@ -1,12 +1,12 @@
 package io.elastickv.embedded.internal.client;
 
 import io.elastickv.api.ReadConsistency;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.KeyBounds;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.RangeCommand;
 import io.elastickv.embedded.internal.command.RangeQuery;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 
 /** Sends the commands and queries on key ranges, once the cluster version allows them. */
 final class RangeCalls {
@@ -15,13 +15,13 @@ final class RangeCalls {
 
     static <R extends QueryResult> Call<R> read(RangeQuery query, Class<R> type) {
         return ShardCalls.since(
-                ClusterVersion.THIRD,
+                ClusterFeature.RANGES,
                 ShardCalls.query(query.slot(), query, ReadConsistency.linearizable(), type, result -> result));
     }
 
     static Call<Long> delete(int slot, KeyBounds keys) {
         return ShardCalls.since(
-                ClusterVersion.THIRD,
+                ClusterFeature.RANGES,
                 ShardCalls.command(
                         slot,
                         new RangeCommand.Delete(slot, keys),

@@ -10,6 +10,7 @@ import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
 import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
@@ -18,7 +19,6 @@ import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.ScanPosition;
 import io.elastickv.embedded.internal.command.SpaceQuery;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.routing.Completion;
 import io.elastickv.embedded.internal.routing.Requests;
 import io.elastickv.embedded.internal.routing.RouteTable;
@@ -47,7 +47,7 @@ public final class ScanCalls {
 
     /** Makes a call on a hidden space wait for cluster version 3. */
     private static <T> Call<T> gated(byte space, Call<T> call) {
-        return space == HiddenKeys.VISIBLE ? call : ShardCalls.since(ClusterVersion.THIRD, call);
+        return space == HiddenKeys.VISIBLE ? call : ShardCalls.since(ClusterFeature.HIDDEN_KEYS, call);
     }
 
     private static Query inSpace(byte space, Query query) {
@@ -335,7 +335,7 @@ public final class ScanCalls {
                 deadlineNanos,
                 completion,
                 () -> requests.whenActive(
-                        ClusterVersion.THIRD,
+                        ClusterFeature.HIDDEN_KEYS,
                         deadlineNanos,
                         completion,
                         () -> call.start(requests, deadlineNanos, completion)));

@@ -5,6 +5,7 @@ import io.elastickv.api.InvalidRequestException.Reason;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.CommandResult;
@@ -34,15 +35,15 @@ final class ShardCalls {
     }
 
     /**
-     * Returns a call that starts {@code call} only if the given cluster version is active. See
+     * Returns a call that starts {@code call} only if the given feature is active. See
      * {@link Router#whenActive}.
      */
-    static <T> Call<T> since(int version, Call<T> call) {
+    static <T> Call<T> since(ClusterFeature feature, Call<T> call) {
         return (requests, deadlineNanos, completion) -> requests.whenOpen(
                 deadlineNanos,
                 completion,
                 () -> requests.whenActive(
-                        version, deadlineNanos, completion, () -> call.start(requests, deadlineNanos, completion)));
+                        feature, deadlineNanos, completion, () -> call.start(requests, deadlineNanos, completion)));
     }
 
     static <R extends QueryResult, T> Call<T> query(

@@ -12,6 +12,7 @@ import io.elastickv.api.SlotRange;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.VersionedValue;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
@@ -22,7 +23,6 @@ import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.command.SlotAnswer;
 import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.command.TransactionCommand;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.routing.Completion;
 import io.elastickv.embedded.internal.routing.FullNodes;
 import io.elastickv.embedded.internal.routing.Requests;
@@ -158,6 +158,22 @@ public final class Store {
         return router.isActive(version);
     }
 
+    /** Returns whether this node knows that the cluster has activated the feature. */
+    public boolean isActive(ClusterFeature feature) {
+        return router.isActive(feature);
+    }
+
+    /** Returns a future that completes when the feature is active, and that fails after this store's timeout. */
+    public CompletableFuture<Boolean> whenActive(ClusterFeature feature) {
+        if (hasEnded()) {
+            return CompletableFuture.failedFuture(
+                    new UnavailableException("the node is closed or has stopped serving"));
+        }
+        return isActive(feature)
+                ? CompletableFuture.completedFuture(true)
+                : future((ignored, deadlineNanos, completion) -> router.awaitActive(feature, deadlineNanos, completion));
+    }
+
     /** Returns the deadline of a call that starts now, as a value of {@link #nanoTime}. */
     public long deadlineNanos() {
         return nanoTime() + timeoutNanos;
@@ -240,14 +256,14 @@ public final class Store {
      */
     public CompletableFuture<Runnable> reserve(int bytes) {
         return future(ShardCalls.since(
-                ClusterVersion.SECOND,
+                ClusterFeature.TRANSACTIONS,
                 (requests, deadlineNanos, completion) -> requests.reserve(bytes, deadlineNanos, completion)));
     }
 
     public CompletableFuture<CommandResult> write(int slot, Command command, int bytes) {
         Call<CommandResult> call = ShardCalls.command(slot, command, bytes, CommandResult.class, result -> result);
-        boolean permitted = isActive(ClusterVersion.SECOND) || isOfFirstVersion(command);
-        return future(permitted ? call : ShardCalls.since(ClusterVersion.SECOND, call));
+        boolean permitted = isActive(ClusterFeature.SERVICE_COMMANDS) || isOfFirstVersion(command);
+        return future(permitted ? call : ShardCalls.since(ClusterFeature.SERVICE_COMMANDS, call));
     }
 
     /**
@@ -276,13 +292,19 @@ public final class Store {
 
     /** Sends a linearizable query to the shard that owns the query's slot. */
     public <R extends SlotAnswer> CompletableFuture<R> read(SlotQuery query, Class<R> type) {
-        return readSince(ClusterVersion.SECOND, query, type);
+        return readSince(ClusterFeature.SERVICE_COMMANDS, query, type);
     }
 
     /** Like {@link #read}, for a query that needs the given cluster version. */
     public <R extends SlotAnswer> CompletableFuture<R> readSince(int version, SlotQuery query, Class<R> type) {
+        return readSince(RequiredVersion.featureOf(version), query, type);
+    }
+
+    /** Like {@link #read}, for a query that needs the given feature. */
+    public <R extends SlotAnswer> CompletableFuture<R> readSince(
+            ClusterFeature feature, SlotQuery query, Class<R> type) {
         return future(ShardCalls.since(
-                version,
+                feature,
                 ShardCalls.query(query.slot(), query, ReadConsistency.linearizable(), type, result -> result)));
     }
 

@@ -12,12 +12,12 @@ import io.elastickv.api.PutOptions;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.WriteResult;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.ExpiryRule;
 import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.routing.Completion;
 import java.time.Duration;
 import java.util.Objects;
@@ -90,7 +90,7 @@ final class StoreCalls {
     static Call<Long> increment(Bytes key, long delta, Expiry expiryOfNew) {
         byte[] k = ApiMapping.checkKey(key);
         return ShardCalls.since(
-                ClusterVersion.SECOND,
+                ClusterFeature.INCREMENT_OR_CREATE,
                 increment(k, delta, new Command.IncrementOrCreate(k, delta, ApiMapping.toCommand(expiryOfNew))));
     }
 

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.common;
 
+import io.elastickv.api.internal.ClusterFeature;
 import java.util.List;
 
 /**
@@ -42,9 +43,9 @@ public final class ClusterVersion {
         return version;
     }
 
-    /** Returns whether all members support the cluster version {@code wanted}. */
-    public boolean isAtLeast(int wanted) {
-        return version >= wanted;
+    /** Returns whether all members support the feature. */
+    public boolean isActive(ClusterFeature feature) {
+        return feature.isIn(version);
     }
 
     /** Records the version that the catalog reports. A lower version than the active one is ignored. */

@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.LimitHistory;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.memory.HistoryBudget;
 import io.elastickv.embedded.internal.memory.MemoryGuard;
@@ -114,7 +114,7 @@ final class HistoryKeeper {
                 .sum();
         HistoryBudget budget =
                 new HistoryBudget(memory.historyCapacityBytes(), memory.headroomBytes() + historyBytes, nodes.size());
-        boolean canLimit = context.version().isAtLeast(ClusterVersion.THIRD);
+        boolean canLimit = context.version().isActive(ClusterFeature.HISTORY_LIMITS);
         memory.setDroppableBytes(canLimit ? Math.max(0, historyBytes - budget.reservedBytes()) : 0);
 
         List<Watched> shards = watchedShards();

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.ReadConsistency;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
@@ -11,7 +12,6 @@ import io.elastickv.embedded.internal.command.Query;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.servicestate.Footprint;
 import java.util.function.Consumer;
@@ -56,8 +56,8 @@ public final class Requests {
     }
 
     /** See {@link Router#whenActive}. */
-    public void whenActive(int version, long deadlineNanos, Completion<?> completion, Runnable start) {
-        router.whenActive(version, deadlineNanos, completion, start);
+    public void whenActive(ClusterFeature feature, long deadlineNanos, Completion<?> completion, Runnable start) {
+        router.whenActive(feature, deadlineNanos, completion, start);
     }
 
     /** See {@link Router#openTable}. */
@@ -91,9 +91,9 @@ public final class Requests {
 
     /** Sends a command to the shard that owns {@code slot}. Must be called through {@link #whenOpen}. */
     public void write(int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
-        if (!router.isActive(ClusterVersion.THIRD) && usesHiddenKey(command)) {
+        if (!router.isActive(ClusterFeature.HIDDEN_KEYS) && usesHiddenKey(command)) {
             whenActive(
-                    ClusterVersion.THIRD,
+                    ClusterFeature.HIDDEN_KEYS,
                     deadlineNanos,
                     completion,
                     () -> write(slot, command, bytes, deadlineNanos, completion));
@@ -238,7 +238,7 @@ public final class Requests {
 
     private void submit(@Nullable ShardClient client, ShardOperation operation, int bytes) {
         operation.patient = patient;
-        operation.leadersQueue = router.isActive(ClusterVersion.THIRD);
+        operation.leadersQueue = router.isActive(ClusterFeature.WAIT_QUEUES);
         router.submit(client, operation, bytes);
     }
 

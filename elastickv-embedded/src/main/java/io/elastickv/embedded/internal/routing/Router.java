@@ -4,6 +4,7 @@ import io.elastickv.api.CallMetrics;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Query;
@@ -439,11 +440,21 @@ public final class Router implements Routes {
     }
 
     /**
-     * Runs {@code start} once the given cluster version is active, or fails {@code completion}. See
+     * Runs {@code start} once the given feature is active, or fails {@code completion}. See
      * {@link VersionGate}.
      */
-    void whenActive(int version, long deadlineNanos, Completion<?> completion, Runnable start) {
-        versions.enter(version, deadlineNanos, completion, start);
+    void whenActive(ClusterFeature feature, long deadlineNanos, Completion<?> completion, Runnable start) {
+        versions.enter(feature, deadlineNanos, completion, start);
+    }
+
+    /** See {@link VersionGate#await}. */
+    public void awaitActive(ClusterFeature feature, long deadlineNanos, Completion<Boolean> completion) {
+        versions.await(feature, deadlineNanos, completion);
+    }
+
+    /** Returns whether this node knows that the cluster has activated the feature. */
+    public boolean isActive(ClusterFeature feature) {
+        return versions.isActive(feature);
     }
 
     /** Returns the route table, which must exist. Intended for code that was started by {@link #whenOpen}. */

@@ -11,6 +11,8 @@ import io.elastickv.api.Expiry;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.ClusterFeature;
+import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -86,6 +88,24 @@ class WaitingTest {
         assertThat(waiting).isNotDone();
         node.router.activated(ClusterVersion.SECOND);
         assertThat(waiting.get(10, TimeUnit.SECONDS)).isEqualTo(6);
+    }
+
+    @Test
+    void aWaitForAFeatureOutlastsTheGracePeriodAndEndsWithItsOwnVersion() {
+        node.openWithOlderMembers();
+        Store patient = node.store.direct().withTimeout(Duration.ofHours(1));
+        CompletableFuture<Boolean> queues = patient.whenActive(ClusterFeature.QUEUES);
+        CompletableFuture<Boolean> eviction = patient.whenActive(ClusterFeature.EVICTION);
+
+        node.router.expireWaiting(System.nanoTime() + TimeUnit.MINUTES.toNanos(1), () -> "");
+        node.router.activated(ClusterVersion.THIRD);
+        assertThat(queues).isCompleted();
+        assertThat(eviction).isNotDone();
+
+        node.router.expireWaiting(System.nanoTime() + TimeUnit.HOURS.toNanos(1), () -> "");
+        assertThatThrownBy(() -> eviction.getNow(false))
+                .hasCauseInstanceOf(UnavailableException.class)
+                .hasMessageContaining("cluster version 4");
     }
 
     @Test

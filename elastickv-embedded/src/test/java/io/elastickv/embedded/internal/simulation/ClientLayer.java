@@ -7,6 +7,7 @@ import io.elastickv.api.Codec;
 import io.elastickv.api.Functions;
 import io.elastickv.api.PartitionedMap;
 import io.elastickv.api.Watch;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.internal.client.CallbackBatcher;
 import io.elastickv.embedded.internal.client.Store;
@@ -27,7 +28,6 @@ import io.elastickv.embedded.internal.client.txn.Transactions;
 import io.elastickv.embedded.internal.client.watch.ChangePolls;
 import io.elastickv.embedded.internal.client.watch.Decoder;
 import io.elastickv.embedded.internal.client.watch.KeyWatch;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.raft.core.Role;
 import io.elastickv.embedded.internal.transport.RpcCallback;
@@ -194,7 +194,7 @@ final class ClientLayer {
 
     /** Returns whether this process knows that cluster version 3 is active. */
     boolean isUpgraded() {
-        return store.isActive(ClusterVersion.THIRD);
+        return store.isActive(ClusterFeature.COLLECTIONS);
     }
 
     /** Returns whether the process still exists. It may be paused. */

@@ -6,6 +6,7 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Limits;
 import io.elastickv.api.Transaction;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.KeyEviction;
 import io.elastickv.api.internal.NodeInternals;
@@ -64,7 +65,7 @@ public final class CommandRunner {
     private final AsyncKeyValueStore directStore;
     private final FallbackTransactions fallback;
     private final @Nullable NodeInternals internals;
-    private final VersionGate versions;
+    private final UpgradeErrors versions;
     private final InstantSource clock;
     private final TransactionLimiter limiter;
 
@@ -87,7 +88,7 @@ public final class CommandRunner {
                 : store;
         this.fallback = new FallbackTransactions(server, store);
         this.internals = NodeInternals.find(server.node()).orElse(null);
-        this.versions = new VersionGate(server, internals);
+        this.versions = new UpgradeErrors(server, internals);
         this.clock = server.clock();
         this.limiter = new TransactionLimiter(server.timeout());
         this.pagedReads = new TransactionLimiter(server.timeout());
@@ -120,27 +121,27 @@ public final class CommandRunner {
         return versions.supportsCollections();
     }
 
-    /** See {@link VersionGate#require}. */
+    /** See {@link UpgradeErrors#require}. */
     public NodeInternals require(String feature) {
         return versions.require(feature);
     }
 
     /** Returns the error for a feature that needs cluster version 3. */
     static CommandException unsupported(String feature) {
-        return VersionGate.needsVersion(VersionGate.COLLECTIONS_VERSION, feature);
+        return UpgradeErrors.needsVersion(ClusterFeature.COLLECTIONS, feature);
     }
 
-    /** See {@link VersionGate#whenVersionKnown}. */
+    /** See {@link UpgradeErrors#whenVersionKnown}. */
     public CompletableFuture<?> whenVersionKnown() {
         return versions.whenVersionKnown();
     }
 
-    /** See {@link VersionGate#whenActiveVersionKnown}. */
+    /** See {@link UpgradeErrors#whenActiveVersionKnown}. */
     public CompletableFuture<Boolean> whenActiveVersionKnown() {
         return versions.whenActiveVersionKnown();
     }
 
-    /** See {@link VersionGate#handleWhenVersionLearned}. */
+    /** See {@link UpgradeErrors#handleWhenVersionLearned}. */
     public void handleWhenVersionLearned(Call call, Handler handler) {
         versions.handleWhenVersionLearned(call, handler);
     }
@@ -248,7 +249,7 @@ public final class CommandRunner {
                 if (!supportsCollections() && !STRING_GROUPS.contains(spec.group())) {
                     feature = "the command '" + spec.fullName() + "'";
                 }
-                if (spec.group().equals(HyperLogLogCommands.GROUP) && !versions.isFourthVersionActive()) {
+                if (spec.group().equals(HyperLogLogCommands.GROUP) && !versions.isActive(ClusterFeature.HYPERLOGLOG)) {
                     newFeature = "the command '" + spec.fullName() + "'";
                 }
                 scripts |= spec.categories().contains("scripting");
@@ -266,7 +267,7 @@ public final class CommandRunner {
         Request request = new Request(
                 steps, mayBlock, wokenBy, rules, watched, table.hints().thresholds());
         if (newFeature != null) {
-            return versions.whenFourthVersionActive(newFeature).thenCompose(active -> submit(request, keys));
+            return versions.whenActive(ClusterFeature.HYPERLOGLOG, newFeature).thenCompose(active -> submit(request, keys));
         }
         return feature == null ? submit(request, keys) : submitIfSupported(feature, request, keys);
     }
@@ -385,7 +386,7 @@ public final class CommandRunner {
 
     private Bytes encodedResult(Execution execution) {
         Reply reply = execution.execute();
-        boolean withCounts = Objects.requireNonNull(internals).isFourthVersionActive();
+        boolean withCounts = Objects.requireNonNull(internals).isActive(ClusterFeature.REPLY_COUNTS);
         return Objects.requireNonNullElse(
                 ReplyCodec.encode(withCounts ? execution.lookups().appendTo(reply) : reply), DECLINED);
     }

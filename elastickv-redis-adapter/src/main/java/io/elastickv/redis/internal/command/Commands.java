@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.command;
 
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.KeyEviction;
 import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.redis.internal.data.BitCommands;
@@ -28,7 +29,7 @@ public final class Commands {
         LcsCommand.define(table);
         NodeInternals internals = NodeInternals.find(server.node()).orElse(null);
         BitCommands.define(table, () -> internals != null && internals.supportsCollections());
-        new HyperLogLogCommands(() -> internals != null && internals.isFourthVersionActive()).define(table);
+        new HyperLogLogCommands(() -> internals != null && internals.isActive(ClusterFeature.HYPERLOGLOG)).define(table);
         HashCommands.define(table);
         ListCommands.define(table);
         SetCommands.define(table);

@@ -3,6 +3,7 @@ package io.elastickv.redis.internal.command;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.redis.internal.hyperloglog.CorruptSketchException;
 import io.elastickv.redis.internal.hyperloglog.Registers;
 import io.elastickv.redis.internal.hyperloglog.Sketch;
@@ -61,7 +62,7 @@ final class HyperLogLogCommands {
                 .runs(in -> {
                     // For a client's own command, the node that has received the command has checked the version.
                     if (in.inScript() && !supported.getAsBoolean()) {
-                        throw VersionGate.needsVersion(VersionGate.FOURTH_VERSION, "the command '" + name + "'");
+                        throw UpgradeErrors.needsVersion(ClusterFeature.HYPERLOGLOG, "the command '" + name + "'");
                     }
                     try {
                         return code.run(in);

@@ -5,9 +5,9 @@ import io.elastickv.api.ElastickvException;
 import io.elastickv.api.EphemeralEntry;
 import io.elastickv.api.Fence;
 import io.elastickv.api.Grant;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import java.time.Duration;
@@ -80,7 +80,7 @@ record Grants(Store store, Tickets tickets, LockWaits waits) {
         byte[] keyBytes = ApiMapping.checkKey(key);
         byte[] valueBytes = ApiMapping.checkValue(value);
         long deadlineNanos = store.deadlineNanos();
-        return ThirdVersion.await(tickets.store)
+        return tickets.store.whenActive(ClusterFeature.EPHEMERAL_KEYS)
                 .thenComposeAsync(
                         active -> tickets.putEphemeral(keyBytes, valueBytes, lease, deadlineNanos, patient),
                         tickets.store::callback);

@@ -7,9 +7,9 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.LockHolder;
 import io.elastickv.api.LockInfo;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.CoordinationAnswer;
 import io.elastickv.embedded.internal.command.CoordinationCommand;
@@ -26,7 +26,7 @@ public final class LockAdmin {
     /** Returns the locks, semaphores and elections that have holders or waiters, ordered by name. */
     public static CompletableFuture<List<LockInfo>> list(Store store) {
         long deadlineNanos = store.deadlineNanos();
-        return ThirdVersion.await(store)
+        return store.whenActive(ClusterFeature.INVENTORY)
                 .thenCompose(active ->
                         listFrom(store, new CoordinationQuery.Locks(0, new byte[0]), new ArrayList<>(), deadlineNanos));
     }
@@ -50,7 +50,7 @@ public final class LockAdmin {
     public static CompletableFuture<Integer> forceRelease(Store store, String name) {
         byte[] encoded = ApiMapping.checkName(name);
         long deadlineNanos = store.deadlineNanos();
-        return ThirdVersion.await(store)
+        return store.whenActive(ClusterFeature.INVENTORY)
                 .thenCompose(active -> store.until(deadlineNanos)
                         .write(new CoordinationCommand.ForceRelease(KeySlot.of(encoded), encoded)))
                 .thenApply(result -> Math.toIntExact(((CommandResult.Count) result).count()));

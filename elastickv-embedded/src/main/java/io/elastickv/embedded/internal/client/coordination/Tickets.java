@@ -4,13 +4,12 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.command.CoordinationAnswer;
 import io.elastickv.embedded.internal.command.CoordinationCommand;
 import io.elastickv.embedded.internal.command.CoordinationQuery;
 import io.elastickv.embedded.internal.command.Ticket;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -90,11 +89,11 @@ final class Tickets {
      */
     CompletableFuture<?> ready(Wanted wanted) {
         if (wanted.value().length() > 0) {
-            return ThirdVersion.await(store);
+            return store.whenActive(ClusterFeature.ELECTIONS);
         }
         // A node that has just started does not know the cluster version yet. Send a read, because a read completes
         // only once the node knows the version.
-        return store.isActive(ClusterVersion.SECOND)
+        return store.isActive(ClusterFeature.LOCKS)
                 ? CompletableFuture.completedFuture(true)
                 : store.read(
                         new CoordinationQuery.Turn(wanted.slot(), wanted.encodedName(), 0),
@@ -108,7 +107,7 @@ final class Tickets {
      */
     Claim request(Wanted wanted, boolean waits, long deadlineNanos) {
         checkMaySend(deadlineNanos);
-        if (sessionsRequired || store.isActive(ClusterVersion.THIRD)) {
+        if (sessionsRequired || store.isActive(ClusterFeature.LOCK_SESSIONS)) {
             LockSession session = session(wanted.lease());
             Ticket ticket = wanted.ticket(session.nextTicketId(), node);
             CoordinationCommand acquire = new CoordinationCommand.Acquire(

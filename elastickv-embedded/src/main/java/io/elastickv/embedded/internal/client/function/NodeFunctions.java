@@ -5,11 +5,11 @@ import io.elastickv.api.Functions;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Limits;
 import io.elastickv.api.Transaction;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.txn.CallExecutor;
 import io.elastickv.embedded.internal.client.txn.Transactions;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.transport.RpcCallback;
@@ -96,7 +96,7 @@ public final class NodeFunctions implements Functions {
     public CompletableFuture<Bytes> callInternal(String name, List<Bytes> keys, Bytes argument, Duration timeout) {
         return onCallbackThread(() -> start(
                 store.direct().withTimeout(timeout),
-                newRequest(name, true, store.isActive(ClusterVersion.THIRD), List.copyOf(keys), argument),
+                newRequest(name, true, store.isActive(ClusterFeature.TRANSACTION_FUNCTIONS), List.copyOf(keys), argument),
                 false));
     }
 

@@ -2,12 +2,12 @@ package io.elastickv.embedded.internal.client.function;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.OutcomeUnknownException;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.txn.CallId;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
@@ -91,7 +91,7 @@ final class RoutedCall {
             return;
         }
         String leader = node.routes.leaderOf(slot);
-        boolean canSend = !request.transactional() || store.isActive(ClusterVersion.THIRD);
+        boolean canSend = !request.transactional() || store.isActive(ClusterFeature.TRANSACTION_FUNCTIONS);
         boolean usable = leader != null && !leader.equals(failed) && node.peers.reaches(leader);
         if (node.self.equals(leader) || !canSend || (!usable && node.runner.canRun(request))) {
             runHere();
@@ -141,7 +141,7 @@ final class RoutedCall {
 
     private void send(String target) {
         int copy = latestCopy.get();
-        FunctionRequest sent = nextCopy(store.isActive(ClusterVersion.THIRD));
+        FunctionRequest sent = nextCopy(store.isActive(ClusterFeature.CALL_IDS));
         if (sent.id() != null) {
             watchLeader(copy, target);
         }

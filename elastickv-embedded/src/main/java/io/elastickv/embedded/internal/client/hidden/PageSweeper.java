@@ -3,11 +3,11 @@ package io.elastickv.embedded.internal.client.hidden;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeyInfo;
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.api.internal.collection.Owner;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.HiddenCommand;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.shard.OwnerScan;
 import io.elastickv.embedded.internal.shard.OwnerScan.Finding;
@@ -72,7 +72,7 @@ public final class PageSweeper {
 
     /** Starts a round on the given replicas, unless the previous round is still in progress. Does not block. */
     public void round(List<ShardStateMachine> led) {
-        if (!store.isActive(ClusterVersion.THIRD) || !running.compareAndSet(false, true)) {
+        if (!store.isActive(ClusterFeature.COLLECTIONS) || !running.compareAndSet(false, true)) {
             return;
         }
         Futures.consume(Futures.guarded(() -> start(led)), done -> running.set(false), failure -> {

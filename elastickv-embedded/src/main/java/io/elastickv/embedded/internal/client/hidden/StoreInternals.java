@@ -5,14 +5,13 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
 import io.elastickv.api.SlotRange;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.api.internal.SlotScans;
-import io.elastickv.embedded.internal.client.RequiredVersion;
 import io.elastickv.embedded.internal.client.ScanCalls;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.function.NodeFunctions;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import java.time.Duration;
 import java.util.List;
@@ -40,18 +39,13 @@ public final class StoreInternals implements NodeInternals, SlotScans {
     }
 
     @Override
-    public boolean supportsCollections() {
-        return store.isActive(ClusterVersion.THIRD);
+    public boolean isActive(ClusterFeature feature) {
+        return store.isActive(feature);
     }
 
     @Override
-    public boolean isFourthVersionActive() {
-        return store.isActive(ClusterVersion.FOURTH);
-    }
-
-    @Override
-    public CompletableFuture<?> awaitFourthVersion() {
-        return RequiredVersion.await(store, ClusterVersion.FOURTH);
+    public CompletableFuture<?> whenActive(ClusterFeature feature) {
+        return store.whenActive(feature);
     }
 
     @Override

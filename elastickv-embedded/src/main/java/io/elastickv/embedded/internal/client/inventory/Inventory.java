@@ -7,9 +7,9 @@ import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.WatchInfo;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.command.InventoryAnswer.Item;
 import io.elastickv.embedded.internal.command.InventoryQuery.Subject;
@@ -104,7 +104,7 @@ public final class Inventory {
         }
         Store limited = store.withTimeout(timeout);
         long deadlineNanos = limited.deadlineNanos();
-        limited.await(false, ThirdVersion::await);
+        limited.await(false, here -> here.whenActive(ClusterFeature.INVENTORY));
         CompletableFuture<SortedMap<String, NodeReport>> asked =
                 nodeReports.collect(reachableNodes.get(), true, deadlineNanos);
         List<CollectionInfo> stored = CollectionListing.read(limited, limitPerKind, consistency, deadlineNanos);
@@ -178,7 +178,7 @@ public final class Inventory {
 
     private static Collection<Item> read(Subject subject, Store limited) {
         long deadlineNanos = limited.deadlineNanos();
-        limited.await(false, ThirdVersion::await);
+        limited.await(false, here -> here.whenActive(ClusterFeature.INVENTORY));
         return ShardInventories.read(limited, subject, deadlineNanos);
     }
 }

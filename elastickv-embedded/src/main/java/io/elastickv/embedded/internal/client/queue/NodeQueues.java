@@ -6,7 +6,6 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.internal.NodeInternals;
-import io.elastickv.embedded.internal.client.RequiredVersion;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.client.function.NodeFunctions;
@@ -92,7 +91,7 @@ public final class NodeQueues {
             QueueRequest request =
                     ByteReader.decode("a queue request", UnsafeBytes.array(argument), QueueRequest::read);
             QueueAnswer answer = new StoredQueue(
-                            store, transaction, QueueKeys.of(keys.get(0)), request.clusterVersion())
+                            store, transaction, QueueKeys.of(keys.get(0)), request.feature())
                     .apply(request);
             return UnsafeBytes.wrap(ByteWriter.encode(answer));
         });
@@ -219,7 +218,7 @@ public final class NodeQueues {
 
     /** Calls the queue function once the cluster supports the request. The future completes on any thread. */
     CompletableFuture<QueueAnswer> call(QueueKeys keys, QueueRequest request, long deadlineNanos) {
-        return RequiredVersion.await(direct.until(deadlineNanos), request.clusterVersion())
+        return direct.until(deadlineNanos).whenActive(request.feature())
                 .thenCompose(active -> functions.callDirectly(
                         FUNCTION,
                         List.of(keys.head),

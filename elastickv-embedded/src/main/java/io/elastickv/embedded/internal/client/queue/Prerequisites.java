@@ -1,9 +1,8 @@
 package io.elastickv.embedded.internal.client.queue;
 
 import io.elastickv.api.OutcomeUnknownException;
-import io.elastickv.embedded.internal.client.RequiredVersion;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -15,7 +14,7 @@ final class Prerequisites {
 
     /** Returns a future that completes when the queue can find a message by its ID. */
     static CompletableFuture<Boolean> ofLookup(NodeQueues node, QueueKeys keys, long id, long deadlineNanos) {
-        return RequiredVersion.await(node.direct.until(deadlineNanos), ClusterVersion.FOURTH)
+        return node.direct.until(deadlineNanos).whenActive(ClusterFeature.EXTENDED_QUEUES)
                 .thenCompose(active -> node.legacyTimers.locate(keys, id, deadlineNanos));
     }
 

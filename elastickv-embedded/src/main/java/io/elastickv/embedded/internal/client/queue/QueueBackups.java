@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.client.queue;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.queue.QueueKeys.Index;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
@@ -28,7 +28,7 @@ public final class QueueBackups {
     }
 
     /** Returns whether an entry shows that only cluster version 4 can read its queue. */
-    public static boolean needsFourthVersion(Bytes key, Bytes value) {
+    public static boolean needsExtendedQueues(Bytes key, Bytes value) {
         return isHead(key)
                 ? !QueueHead.decode(value).isLegacy()
                 : isTimer(key)
@@ -48,7 +48,7 @@ public final class QueueBackups {
      */
     public static Bytes withNewIds(Store store, Bytes key, Bytes value, BiConsumer<Bytes, Bytes> put) {
         QueueHead head = QueueHead.decode(value);
-        boolean legacy = head.isLegacy() && !store.isActive(ClusterVersion.FOURTH);
+        boolean legacy = head.isLegacy() && !store.isActive(ClusterFeature.EXTENDED_QUEUES);
         long nextId = head.distantId(store.scheduler().randomId(), legacy);
         if (legacy && head.hasNewMessages()) {
             // Cluster version 3 has no gaps, so the even IDs must continue behind the waiting messages.

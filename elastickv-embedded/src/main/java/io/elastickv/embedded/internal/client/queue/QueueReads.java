@@ -4,8 +4,8 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.KeyRange;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.client.queue.QueueKeys.Index;
 import io.elastickv.embedded.internal.command.TransactionAnswer;
 import io.elastickv.embedded.internal.command.TransactionQuery;
@@ -31,7 +31,7 @@ final class QueueReads {
                 List.of(),
                 TransactionQuery.Read.NO_VERSION,
                 0);
-        return ThirdVersion.await(store)
+        return store.whenActive(ClusterFeature.QUEUES)
                 .thenCompose(active -> store.until(deadlineNanos).read(query, TransactionAnswer.Found.class))
                 .thenApply(TransactionAnswer.Found::nowMillis);
     }

@@ -3,10 +3,10 @@ package io.elastickv.embedded.internal.client.queue;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -27,9 +27,9 @@ record QueueRequest(List<Enqueue> enqueues, List<Settlement> settlements, List<D
      */
     record Enqueue(
             Bytes message, long delayMillis, @Nullable String deduplicationKey, long windowMillis, long maxSize) {
-        /** Returns the cluster version that this operation needs. */
-        int clusterVersion() {
-            return deduplicationKey == null && maxSize == 0 ? ClusterVersion.THIRD : ClusterVersion.FOURTH;
+        /** Returns the feature that this operation needs. */
+        ClusterFeature feature() {
+            return deduplicationKey == null && maxSize == 0 ? ClusterFeature.QUEUES : ClusterFeature.EXTENDED_QUEUES;
         }
     }
 
@@ -78,12 +78,12 @@ record QueueRequest(List<Enqueue> enqueues, List<Settlement> settlements, List<D
     /** The request of one consumer for messages. */
     record Demand(int maxMessages, long visibilityMillis, int maxDeliveries) {}
 
-    /** Returns the cluster version that this request needs. */
-    int clusterVersion() {
-        return enqueues.stream().allMatch(each -> each.clusterVersion() == ClusterVersion.THIRD)
+    /** Returns the feature that this request needs. */
+    ClusterFeature feature() {
+        return enqueues.stream().allMatch(each -> each.feature() == ClusterFeature.QUEUES)
                         && settlements.stream().allMatch(each -> each.reason == null && !each.action.isById())
-                ? ClusterVersion.THIRD
-                : ClusterVersion.FOURTH;
+                ? ClusterFeature.QUEUES
+                : ClusterFeature.EXTENDED_QUEUES;
     }
 
     static QueueRequest read(ByteReader in) {
@@ -114,7 +114,7 @@ record QueueRequest(List<Enqueue> enqueues, List<Settlement> settlements, List<D
 
     @Override
     public void writeTo(ByteWriter out) {
-        boolean legacy = clusterVersion() == ClusterVersion.THIRD;
+        boolean legacy = feature() == ClusterFeature.QUEUES;
         out.putByte(legacy ? LEGACY_FORMAT : FORMAT).putVarint(enqueues.size());
         for (Enqueue each : enqueues) {
             out.putBytes(UnsafeBytes.array(each.message)).putVarint(each.delayMillis);

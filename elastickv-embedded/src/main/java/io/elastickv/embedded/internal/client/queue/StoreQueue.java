@@ -9,8 +9,8 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.QueueMessage;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.ApiMapping;
-import io.elastickv.embedded.internal.client.RequiredVersion;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.queue.QueueRequest.Action;
 import io.elastickv.embedded.internal.client.queue.QueueRequest.Demand;
@@ -18,7 +18,6 @@ import io.elastickv.embedded.internal.client.queue.QueueRequest.Enqueue;
 import io.elastickv.embedded.internal.client.queue.QueueRequest.Settlement;
 import io.elastickv.embedded.internal.client.txn.Bookkeeping;
 import io.elastickv.embedded.internal.client.txn.TransactionalQueue;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import java.time.Duration;
 import java.util.List;
@@ -103,7 +102,7 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
 
     /** Returns a rejection, which includes the reason only if the queue will store the reason. */
     Settlement rejection(Receipt receipt, long delayMillis, @Nullable String reason) {
-        boolean stored = receipt.last() && store.isActive(ClusterVersion.FOURTH);
+        boolean stored = receipt.last() && store.isActive(ClusterFeature.EXTENDED_QUEUES);
         return new Settlement(Action.REJECT, receipt, delayMillis, stored && reason != null ? shorten(reason) : null);
     }
 
@@ -218,12 +217,12 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
         long deadlineNanos = store.deadlineNanos();
         // During an upgrade, an enqueue that needs the next cluster version must not hold up the other operations. On a
         // node that has only just started, all operations wait together, which keeps their order.
-        int version = enqueue.clusterVersion();
-        CompletableFuture<Long> answer = store.isActive(version) || !store.isActive(ClusterVersion.THIRD)
+        ClusterFeature feature = enqueue.feature();
+        CompletableFuture<Long> answer = store.isActive(feature) || !store.isActive(ClusterFeature.QUEUES)
                 ? node.enqueue(keys, enqueue, deadlineNanos, blocking)
                 : Prerequisites.sendAfter(
                         node.direct,
-                        RequiredVersion.await(node.direct, version),
+                        node.direct.whenActive(feature),
                         deadlineNanos,
                         () -> node.enqueue(keys, enqueue, deadlineNanos, blocking));
         return answer.thenApply(this::toEnqueued);
@@ -253,8 +252,8 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
     @Override
     public Enqueued enqueueIn(Transaction transaction, T message, EnqueueOptions options) {
         Enqueue enqueue = encode(message, options);
-        if (!store.isActive(enqueue.clusterVersion())) {
-            store.await(false, here -> RequiredVersion.await(here, enqueue.clusterVersion()));
+        if (!store.isActive(enqueue.feature())) {
+            store.await(false, here -> here.whenActive(enqueue.feature()));
         }
         StoredQueue stored = new StoredQueue(store, transaction, keys);
         long answer = stored.enqueue(enqueue);
@@ -284,7 +283,7 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
 
     @Override
     public boolean cancelIn(Transaction transaction, long id) {
-        if (QueueHead.isLegacy(id) || !store.isActive(ClusterVersion.FOURTH)) {
+        if (QueueHead.isLegacy(id) || !store.isActive(ClusterFeature.EXTENDED_QUEUES)) {
             store.await(false, here -> Prerequisites.ofLookup(node, keys, id, Bookkeeping.deadlineNanos(transaction)));
         }
         StoredQueue stored = new StoredQueue(store, transaction, keys);

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.client.queue;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeyInfo;
 import io.elastickv.api.Transaction;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.queue.QueueKeys.Index;
@@ -12,7 +13,6 @@ import io.elastickv.embedded.internal.client.queue.QueueRequest.Enqueue;
 import io.elastickv.embedded.internal.client.queue.QueueRequest.Settlement;
 import io.elastickv.embedded.internal.client.txn.Bookkeeping;
 import io.elastickv.embedded.internal.client.txn.LeaderTime;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -78,18 +78,18 @@ final class StoredQueue {
     private long deliveredBytes;
 
     StoredQueue(Store store, Transaction transaction, QueueKeys keys) {
-        this(store, transaction, keys, ClusterVersion.THIRD);
+        this(store, transaction, keys, ClusterFeature.QUEUES);
     }
 
-    /** @param activeVersion a cluster version that is active, although this node may not know that yet */
-    StoredQueue(Store store, Transaction transaction, QueueKeys keys, int activeVersion) {
+    /** @param active a feature that is active, although this node may not know that yet */
+    StoredQueue(Store store, Transaction transaction, QueueKeys keys, ClusterFeature active) {
         this.store = store;
         this.transaction = transaction;
         this.keys = keys;
         this.timers = new TimerEntries(transaction, keys);
         this.gaps = new IdGaps(store, transaction, keys);
         this.deduplication = new Deduplication(transaction, keys);
-        this.legacy = activeVersion < ClusterVersion.FOURTH && !store.isActive(ClusterVersion.FOURTH);
+        this.legacy = !ClusterFeature.EXTENDED_QUEUES.isIn(active.version()) && !store.isActive(ClusterFeature.EXTENDED_QUEUES);
     }
 
     /** Applies all operations of a request, including the final {@link #flush}. */

@@ -2,10 +2,10 @@ package io.elastickv.embedded.internal.client.set;
 
 import io.elastickv.api.Codec;
 import io.elastickv.api.Codecs;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.util.List;
 
 /**
@@ -68,9 +68,9 @@ record SetRequest(boolean sorted, Operation operation, long number, int limit, L
         return operation == Operation.POP || operation == Operation.POP_HIGHEST;
     }
 
-    /** Returns the cluster version from which every leader knows the operation. */
-    int clusterVersion() {
-        return operation.compareTo(Operation.REMOVE_BY_SCORE) <= 0 ? ClusterVersion.THIRD : ClusterVersion.FOURTH;
+    /** Returns the feature that the leader needs for the operation. */
+    ClusterFeature feature() {
+        return operation.compareTo(Operation.REMOVE_BY_SCORE) <= 0 ? ClusterFeature.COLLECTIONS : ClusterFeature.EXTENDED_SETS;
     }
 
     @Override

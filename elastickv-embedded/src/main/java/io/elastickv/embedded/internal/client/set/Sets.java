@@ -7,13 +7,12 @@ import io.elastickv.api.DistributedSortedSet;
 import io.elastickv.api.Functions;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.NodeInternals;
-import io.elastickv.embedded.internal.client.RequiredVersion;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -49,32 +48,32 @@ public final class Sets {
     }
 
     SetReply call(Bytes key, SetRequest request) {
-        await(request.clusterVersion());
+        await(request.feature());
         return decode(functions.transact(FUNCTION, List.of(key), encode(request)));
     }
 
     CompletableFuture<SetReply> callAsync(Bytes key, SetRequest request) {
         Bytes argument = encode(request);
-        return since(request.clusterVersion(), () -> functions.transactAsync(FUNCTION, List.of(key), argument))
+        return since(request.feature(), () -> functions.transactAsync(FUNCTION, List.of(key), argument))
                 .thenApply(Sets::decode);
     }
 
     /** Performs a request on this node, so the leader need not know the operation. */
     <R extends @Nullable Object> R callIn(
             Transaction tx, Bytes key, SetRequest request, Function<SetReply, R> toResult) {
-        await(ClusterVersion.THIRD);
+        await(ClusterFeature.COLLECTIONS);
         return SetOperations.perform(tx, store.scheduler(), key, request, toResult);
     }
 
     /** Performs a removal in a transaction of this node, which commits only if {@code toResult} does not throw. */
     <R extends @Nullable Object> R removeHere(Bytes key, SetRequest request, Function<SetReply, R> toResult) {
-        await(ClusterVersion.THIRD);
+        await(ClusterFeature.COLLECTIONS);
         return store.blocking().transact(List.of(key), removal(key, request, toResult));
     }
 
     <R extends @Nullable Object> CompletableFuture<R> removeHereAsync(
             Bytes key, SetRequest request, Function<SetReply, R> toResult) {
-        return since(ClusterVersion.THIRD, () -> store.async().transact(List.of(key), removal(key, request, toResult)));
+        return since(ClusterFeature.COLLECTIONS, () -> store.async().transact(List.of(key), removal(key, request, toResult)));
     }
 
     private <R extends @Nullable Object> Function<Transaction, R> removal(
@@ -86,7 +85,7 @@ public final class Sets {
     }
 
     boolean leadersCheckPops() {
-        return store.isActive(ClusterVersion.FOURTH);
+        return store.isActive(ClusterFeature.EXTENDED_SETS);
     }
 
     /** Runs a task on the node's callback executor. */
@@ -94,16 +93,16 @@ public final class Sets {
         store.callback(task);
     }
 
-    private void await(int version) {
-        if (!store.isActive(version)) {
-            store.await(false, here -> RequiredVersion.await(here, version));
+    private void await(ClusterFeature feature) {
+        if (!store.isActive(feature)) {
+            store.await(false, here -> here.whenActive(feature));
         }
     }
 
-    private <R extends @Nullable Object> CompletableFuture<R> since(int version, Supplier<CompletableFuture<R>> call) {
-        return store.isActive(version)
+    private <R extends @Nullable Object> CompletableFuture<R> since(ClusterFeature feature, Supplier<CompletableFuture<R>> call) {
+        return store.isActive(feature)
                 ? call.get()
-                : RequiredVersion.await(store, version).thenCompose(active -> call.get());
+                : store.whenActive(feature).thenCompose(active -> call.get());
     }
 
     private static Bytes encode(Writable message) {

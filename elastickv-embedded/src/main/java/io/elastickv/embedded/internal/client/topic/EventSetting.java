@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.KeyspaceEvents;
 import io.elastickv.api.internal.Message;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.client.watch.ChangePolls;
 import io.elastickv.embedded.internal.client.watch.WatchPosition;
 import io.elastickv.embedded.internal.common.Futures;
@@ -54,7 +54,7 @@ final class EventSetting {
 
     /** Stores a new setting and announces it. */
     CompletableFuture<Boolean> write(Store caller, KeyspaceEvents events) {
-        return ThirdVersion.await(caller)
+        return caller.whenActive(ClusterFeature.MESSAGES)
                 .thenCompose(active -> caller.evenIfFull().async().put(key(), Bytes.utf8(events.toString())))
                 .thenCompose(written -> adopt(new PeerRequest.Setting(written, events.toString())))
                 .thenCompose(announced -> requestExpirations(caller));
@@ -94,7 +94,7 @@ final class EventSetting {
     }
 
     private CompletableFuture<Boolean> read() {
-        return ThirdVersion.await(store)
+        return store.whenActive(ClusterFeature.MESSAGES)
                 .thenCompose(active -> store.async().get(key()))
                 .thenCompose(found -> found.map(entry -> adopt(new PeerRequest.Setting(
                                 entry.version(), entry.value().toUtf8())))

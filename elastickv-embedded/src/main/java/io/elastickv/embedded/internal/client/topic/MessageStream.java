@@ -5,10 +5,10 @@ import io.elastickv.api.Change;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
 import io.elastickv.api.Watch;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.Message;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.client.watch.ChangePolls;
 import io.elastickv.embedded.internal.client.watch.Decoder;
 import io.elastickv.embedded.internal.client.watch.KeyWatch;
@@ -80,7 +80,7 @@ final class MessageStream {
     private synchronized CompletableFuture<Boolean> ensureStarted(Store caller) {
         if (started == null || started.isCompletedExceptionally()) {
             long deadlineNanos = caller.deadlineNanos();
-            started = ThirdVersion.await(caller)
+            started = caller.whenActive(ClusterFeature.MESSAGES)
                     .thenCompose(active -> read(caller.until(deadlineNanos), ALL_SLOTS))
                     .thenApply(this::listenFrom);
         }

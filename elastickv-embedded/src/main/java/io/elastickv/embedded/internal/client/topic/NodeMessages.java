@@ -8,15 +8,14 @@ import io.elastickv.api.SlotRange;
 import io.elastickv.api.Topic;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.internal.Backlog;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.KeyspaceEvents;
 import io.elastickv.api.internal.Message;
 import io.elastickv.api.internal.MessageBus;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.client.watch.ChangePolls;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.transport.Responder;
@@ -101,7 +100,7 @@ public final class NodeMessages implements MessageBus {
 
     @Override
     public boolean isAvailable() {
-        return store.isActive(ClusterVersion.THIRD);
+        return store.isActive(ClusterFeature.MESSAGES);
     }
 
     @Override
@@ -126,7 +125,7 @@ public final class NodeMessages implements MessageBus {
         long bytes = messages.stream()
                 .mapToLong(message -> (long) PublishWindows.HISTORY_BYTES_PER_MESSAGE + message.size())
                 .sum();
-        return ThirdVersion.await(caller)
+        return caller.whenActive(ClusterFeature.MESSAGES)
                 .thenCompose(active -> windows.submit(
                         firstSlotOfShard(slot),
                         slot,

@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.client.topic;
 
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.MessageBus.Scope;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.transport.Rpc;
@@ -83,7 +83,7 @@ final class Peers {
             @Override
             public void failure(RpcFailure failure) {
                 // Before cluster version 3, a node may simply not know the request, so probing would be useless.
-                if (store.isActive(ClusterVersion.THIRD) && silent.add(node)) {
+                if (store.isActive(ClusterFeature.MESSAGES) && silent.add(node)) {
                     probe(node);
                 }
                 result.complete(Optional.empty());

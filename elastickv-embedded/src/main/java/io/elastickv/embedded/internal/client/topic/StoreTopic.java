@@ -4,13 +4,12 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.Topic;
 import io.elastickv.api.Watch;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.Message;
 import io.elastickv.api.internal.MessageBus;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Decoding;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.ThirdVersion;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import java.util.List;
 import java.util.Objects;
@@ -57,8 +56,8 @@ final class StoreTopic<T> implements Topic<T>, Message.Source<T> {
 
     @Override
     public Message forTransaction(T value) {
-        if (!store.isActive(ClusterVersion.THIRD)) {
-            store.await(false, ThirdVersion::await);
+        if (!store.isActive(ClusterFeature.MESSAGES)) {
+            store.await(false, here -> here.whenActive(ClusterFeature.MESSAGES));
         }
         return encode(value);
     }

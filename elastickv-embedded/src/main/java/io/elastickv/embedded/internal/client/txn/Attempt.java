@@ -5,11 +5,11 @@ import io.elastickv.api.Fence;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.FullNode;
 import io.elastickv.embedded.internal.client.CallbackBatcher;
 import io.elastickv.embedded.internal.client.Fences;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
@@ -124,7 +124,7 @@ final class Attempt implements AutoCloseable {
      * seconds left, the leader's clock shows 12:00:06.
      */
     void measureLeaderClock(Bytes expiringKey, long callDeadlineNanos) {
-        if (leaderClockOffset.isEmpty() && !store.isActive(ClusterVersion.THIRD)) {
+        if (leaderClockOffset.isEmpty() && !store.isActive(ClusterFeature.SHARD_READS)) {
             leaderClockOffset = OptionalLong.of(store.until(callDeadlineNanos)
                     .await(false, here -> here.async().metadata(expiringKey))
                     .flatMap(info ->
@@ -183,7 +183,7 @@ final class Attempt implements AutoCloseable {
     }
 
     private CompletableFuture<Boolean> prefetchMetadata(Collection<Bytes> keys) {
-        if (unconfirmed || store.isActive(ClusterVersion.THIRD) || !ReadSet.areInOneSlot(keys)) {
+        if (unconfirmed || store.isActive(ClusterFeature.SHARD_READS) || !ReadSet.areInOneSlot(keys)) {
             return CompletableFuture.completedFuture(true);
         }
         unconfirmed = true;
@@ -228,7 +228,7 @@ final class Attempt implements AutoCloseable {
     /** Returns the means to batch the reads of one call, or null if the cluster cannot read a shard with one query. */
     @Nullable
     GuessedReads guessReads(long callDeadlineNanos) {
-        return store.isActive(ClusterVersion.THIRD) ? new GuessedReads(this, store, callDeadlineNanos) : null;
+        return store.isActive(ClusterFeature.SHARD_READS) ? new GuessedReads(this, store, callDeadlineNanos) : null;
     }
 
     /**
@@ -268,7 +268,7 @@ final class Attempt implements AutoCloseable {
         CallbackBatcher.beforeBlocking();
         long startNanos = store.nanoTime();
         // The first query moves the snapshot to the present, and so confirms everything that was read locally.
-        boolean confirmsLocalReads = fetches++ == 0 && store.isActive(ClusterVersion.THIRD);
+        boolean confirmsLocalReads = fetches++ == 0 && store.isActive(ClusterFeature.SHARD_READS);
         boolean consistent = (locks == null || store.await(false, here -> lock(keys, key -> false)))
                 && store.until(callDeadlineNanos).await(false, here -> draft.reads.read(here, keys, maxValueBytes));
         readNanos += store.nanoTime() - startNanos;
@@ -344,7 +344,7 @@ final class Attempt implements AutoCloseable {
         if (!draft.hasWrites()
                 && draft.fences.isEmpty()
                 && draft.reads.isOfOneShard()
-                && store.isActive(ClusterVersion.THIRD)) {
+                && store.isActive(ClusterFeature.SHARD_READS)) {
             // Only the reads need to be validated, and a query can do that without a log entry.
             return Futures.guarded(() -> draft.reads.isCurrent(store.until(deadlineNanos)));
         }
@@ -355,7 +355,7 @@ final class Attempt implements AutoCloseable {
     }
 
     private CompletableFuture<Boolean> send(GrowthCheck.Verdict growth) {
-        SlotBatches batches = draft.toBatches(store.isActive(ClusterVersion.THIRD));
+        SlotBatches batches = draft.toBatches(store.isActive(ClusterFeature.COMPACT_WRITES));
         return coordinator
                 .commit(batches, growth == GrowthCheck.Verdict.ACCEPTED)
                 .thenApply(result -> {
@@ -380,7 +380,7 @@ final class Attempt implements AutoCloseable {
      */
     private boolean isProbablyUnwatched(Bytes key) {
         ShardStateMachine replica =
-                first && store.isActive(ClusterVersion.THIRD) ? store.localReplica(KeySlot.of(key)) : null;
+                first && store.isActive(ClusterFeature.COMPACT_WRITES) ? store.localReplica(KeySlot.of(key)) : null;
         return replica != null && !replica.system().feeds.mayBeWatched(UnsafeBytes.array(key));
     }
 

@@ -6,10 +6,10 @@ import io.elastickv.api.FenceLostException;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.Transaction;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.StoredValue;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -116,7 +116,7 @@ final class CallBatch {
 
     private KeyLocks.@Nullable Purpose locking() {
         boolean wanted = history.needsLocks() || (kind.isShared() && contended.containsAny(declaredKeys, beganNanos));
-        if (!wanted || !store.isActive(ClusterVersion.SECOND)) {
+        if (!wanted || !store.isActive(ClusterFeature.TRANSACTIONS)) {
             return null;
         }
         return kind == QueuedCall.Kind.SNAPSHOT ? KeyLocks.Purpose.READ : KeyLocks.Purpose.UPDATE;
@@ -288,7 +288,7 @@ final class CallBatch {
         Draft draft = attempt.draft;
         return !attempt.isLocking()
                 && !draft.readKeys.isEmpty()
-                && store.isActive(ClusterVersion.SECOND)
+                && store.isActive(ClusterFeature.TRANSACTIONS)
                 && contended.containsAny(draft.writtenKeys(), store.nanoTime());
     }
 

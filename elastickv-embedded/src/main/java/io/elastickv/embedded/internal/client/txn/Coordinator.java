@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.client.txn;
 
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
@@ -7,7 +8,6 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.TransactionCommand.Part;
 import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.command.TransactionResult;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -88,7 +88,7 @@ public final class Coordinator {
     CompletableFuture<CommandResult> commit(SlotBatches batches, boolean evenIfFull) {
         Store sender = evenIfFull ? store.evenIfFull() : store;
         List<Part> parts = batches.parts();
-        boolean perShard = store.isActive(ClusterVersion.THIRD);
+        boolean perShard = store.isActive(ClusterFeature.SHARD_COMMITS);
         if (!perShard && parts.size() == 1 && !hasLocks) {
             Command.AtomicBatch batch = parts.get(0).batch();
             return sender.until(deadlineNanos).write(parts.get(0).slot(), batch, ByteWriter.sizeOf(batch));

@@ -4,13 +4,13 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.KeyLockCalls;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.KeyLockQuery;
 import io.elastickv.embedded.internal.command.Precondition;
 import io.elastickv.embedded.internal.command.TransactionCommand.Part;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -98,7 +98,7 @@ final class KeyLocks implements AutoCloseable {
         if (bySlot.isEmpty()) {
             return granted;
         }
-        if (!store.isActive(ClusterVersion.THIRD)) {
+        if (!store.isActive(ClusterFeature.WAIT_QUEUES)) {
             return lockWithIntents(flatten(bySlot));
         }
         for (SlotRange shard : store.byOwner(0, KeySlot.COUNT - 1)) {

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.client.txn;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.CommandResult;
@@ -9,7 +10,6 @@ import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionCommand.Part;
 import io.elastickv.embedded.internal.command.TransactionId;
 import io.elastickv.embedded.internal.command.TransactionResult;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.Router;
 import java.util.ArrayList;
@@ -103,7 +103,7 @@ final class Participants {
     /** Applies or discards the writes that a transaction has prepared in the given slots. */
     static CompletableFuture<List<CommandResult>> finish(
             Store store, TransactionId id, List<Integer> slots, boolean commit) {
-        if (!store.isActive(ClusterVersion.THIRD)) {
+        if (!store.isActive(ClusterFeature.SHARD_COMMITS)) {
             return Futures.all(
                     slots.stream().map(slot -> send(store, new TransactionCommand.Finish(id, slot, commit))));
         }

@@ -5,6 +5,7 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.collection.HeapLimits;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
@@ -18,7 +19,6 @@ import io.elastickv.embedded.internal.command.TransactionAnswer;
 import io.elastickv.embedded.internal.command.TransactionAnswer.Found;
 import io.elastickv.embedded.internal.command.TransactionAnswer.KeyState;
 import io.elastickv.embedded.internal.command.TransactionAnswer.Verdict;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.shard.LocalSlot;
@@ -174,7 +174,7 @@ final class ReadSet {
      *     {@link #ALL_VALUES}
      */
     CompletableFuture<Boolean> read(Store store, Collection<Bytes> wanted, int maxValueBytes) {
-        if (!store.isActive(ClusterVersion.SECOND)
+        if (!store.isActive(ClusterFeature.TRANSACTIONS)
                 && areInOneSlot(wanted)
                 && (shardsByFirstSlot.isEmpty() || keys.keySet().containsAll(wanted))) {
             return readPlainly(store, wanted, ReadConsistency.linearizable(), Long.MAX_VALUE);
@@ -199,7 +199,7 @@ final class ReadSet {
         Fetch fetch = new Fetch(store, ALL_VALUES, page);
         // Use a plain range query. That query waits for cluster version 3, and fails with a suitable message if the
         // version does not become active.
-        return page == null || store.isActive(ClusterVersion.THIRD)
+        return page == null || store.isActive(ClusterFeature.RANGES)
                 ? fetch.nextRound()
                 : store.readRange(page, RangePage.class).thenCompose(active -> fetch.nextRound());
     }
@@ -252,7 +252,7 @@ final class ReadSet {
     boolean tryReadRangeLocally(Store store, KeyInterval interval, boolean reverse, int needed, long clockMillis) {
         LocalSlot source = local;
         RangeReads ranges = rangesOf(interval);
-        if (source == null || ranges.slot != source.slot() || !store.isActive(ClusterVersion.THIRD)) {
+        if (source == null || ranges.slot != source.slot() || !store.isActive(ClusterFeature.RANGES)) {
             return false;
         }
         RangeQuery.Page query = ranges.nextPage(interval, reverse, needed);
@@ -332,7 +332,7 @@ final class ReadSet {
         }
         int lastFree = Objects.requireNonNullElse(shardsByFirstSlot.higherKey(slot), KeySlot.COUNT) - 1;
         ShardReads shard = new ShardReads(slot, slot);
-        if (store.isActive(ClusterVersion.THIRD)) {
+        if (store.isActive(ClusterFeature.SHARD_READS)) {
             for (SlotRange run : store.byOwner(firstFree, lastFree)) {
                 if (run.first() <= slot && slot <= run.last()) {
                     shard = new ShardReads(run.first(), run.last());
@@ -394,12 +394,12 @@ final class ReadSet {
         }
 
         CompletableFuture<Boolean> nextRound() {
-            boolean third = missingPage != null || store.isActive(ClusterVersion.THIRD);
+            boolean perShard = missingPage != null || store.isActive(ClusterFeature.SHARD_READS);
             boolean reading = missingPage != null || !missingKeys.isEmpty();
             List<ShardReads.Request> requests = new ArrayList<>();
             (reading ? keysByShard() : unconfirmedShards())
                     .forEach((shard, wanted) -> requests.add(
-                            third
+                            perShard
                                     ? shard.request(wanted, maxValueBytes, missingPage, confirming)
                                     : shard.requestWithoutJournal(wanted, maxValueBytes)));
             if (requests.isEmpty()) {
@@ -410,7 +410,7 @@ final class ReadSet {
             }
             Store inTime = store.until(deadlineNanos);
             return Futures.all(requests.stream()
-                            .map(request -> third
+                            .map(request -> perShard
                                     ? inTime.read(request.query(), TransactionAnswer.class)
                                     : SlotObservations.send(inTime, request.query())))
                     .thenCompose(answers ->

@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.client.txn;
 
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionId;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.servicestate.CommitRecord;
 import io.elastickv.embedded.internal.servicestate.Decisions;
@@ -93,7 +93,7 @@ public final class Resolver {
      * on, so in version 2 nothing is appended and the probe completes at once.
      */
     private void probe(List<PreparedTransactions.Prepared> suspects, long startNanos) {
-        CompletableFuture<?> applied = store.isActive(ClusterVersion.THIRD)
+        CompletableFuture<?> applied = store.isActive(ClusterFeature.SHARD_COMMITS)
                 ? Participants.send(
                         store,
                         new TransactionCommand.Heartbeat(suspects.get(0).slots().get(0), List.of(), List.of()))

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.control;
 
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.ChunkParts;
 import io.elastickv.embedded.internal.command.Command;
@@ -90,7 +91,7 @@ final class ChunkSender {
         int bytes = ByteWriter.sizeOf(whole) + ENVELOPE_BYTES;
         if (bytes <= sizes.commandBytes()) {
             send(request, SlotMoves.encoded(whole), ended, ended);
-        } else if (version.isAtLeast(ClusterVersion.SECOND)) {
+        } else if (version.isActive(ClusterFeature.MERGES)) {
             LOG.info(
                     "shard {}: slots {} to {} hold {} bytes, which exceeds one log entry, so they are moved in parts",
                     request.shard(),

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.control;
 
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
@@ -161,7 +162,7 @@ public final class SlotMoves {
     }
 
     private Answer measured(ShardStateMachine machine, int first, List<MergeChunk.Session> sessions) {
-        if (!version.isAtLeast(ClusterVersion.SECOND)) {
+        if (!version.isActive(ClusterFeature.MERGES)) {
             // Do not merge shards while the cluster still runs at cluster version 1. That version can move a batch of
             // slots only if all their data fits into a single log entry. No size check here could guarantee that,
             // because clients can still write large values to the slots before the slots move.
@@ -176,7 +177,7 @@ public final class SlotMoves {
             return Answer.refused("the shard's client sessions hold " + bytes
                     + " bytes of results for retries, which is too much to move");
         }
-        if (version.isAtLeast(ClusterVersion.THIRD)) {
+        if (version.isActive(ClusterFeature.BACKGROUND_COPIES)) {
             // Choose how much slot data the next merge step moves. Every step also sends all of the shard's client
             // sessions, so with large sessions, small steps would mostly resend the same sessions. Therefore move at
             // least twice as much slot data as session data, but no more than mostBytes.
@@ -231,7 +232,7 @@ public final class SlotMoves {
         if (transfers.report(host, give, to, answer)) {
             return;
         }
-        boolean copies = version.isAtLeast(ClusterVersion.THIRD);
+        boolean copies = version.isActive(ClusterFeature.BACKGROUND_COPIES);
         long bytes = machine.chunkBytes(give.first(), give.last());
         if (!copies && machine.measure(sizes.mostBytes(), MAX_WHOLE_ENTRIES) < give.last()) {
             answer.accept(tooLarge("the slots have become too large to move: they have"));
@@ -300,7 +301,7 @@ public final class SlotMoves {
         TargetShard to = new TargetShard(calls, request.to(), request.leader());
         if (!isGiven(host.stateMachine().ownership(), give)) {
             answer.accept(Answer.refused("the source shard has not given these slots away"));
-        } else if (!version.isAtLeast(ClusterVersion.THIRD)) {
+        } else if (!version.isActive(ClusterFeature.BACKGROUND_COPIES)) {
             sendWhole(host, request, answer);
         } else if (!transfers.report(host, give, to, answer)) {
             transfers.start(host, give, to, answer);
@@ -310,7 +311,7 @@ public final class SlotMoves {
     private void sendWhole(ShardHost host, OwnershipProtocol.Absorb request, Consumer<Answer> answer) {
         int shard = request.shard();
         ShardStateMachine machine = host.stateMachine();
-        if (!version.isAtLeast(ClusterVersion.SECOND)
+        if (!version.isActive(ClusterFeature.MERGES)
                 && machine.chunkBytes(request.first(), request.last()) > sizes.commandBytes()) {
             // The slots' data is too large for one log entry, and cluster version 1 cannot move it in several entries.
             // Answer "retry later" rather than refusing, because the cluster may really run a higher version: a node

@@ -4,7 +4,7 @@ import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.NodeInfo;
-import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.directory.CatalogFile;
@@ -180,7 +180,7 @@ public final class CatalogFollower implements CatalogMirror.Listener {
             return;
         }
         host.prefer(shard.preferredLeader());
-        if (state.settings().version() >= ClusterVersion.SECOND) {
+        if (ClusterFeature.QUIESCENCE.isIn(state.settings().version())) {
             host.loop().executeUnlessEnded(host.group()::allowQuiescence);
         }
         List<Bytes> relieved = shard.relieved().stream().map(RelievedKey::key).toList();

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.placement;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.Waiting;
@@ -87,7 +88,7 @@ public final class ClusterActions implements Actions {
 
     @Override
     public Answer removeReplica(int shard, String node, int leastVoters) {
-        int limit = version.isAtLeast(ClusterVersion.THIRD) ? leastVoters : 0;
+        int limit = version.isActive(ClusterFeature.GUARDED_REMOVALS) ? leastVoters : 0;
         return change(shard, new ReplicaProtocol.Change(shard, false, node, limit));
     }
 

@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.node.replica;
 
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.LossMarker;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
@@ -142,9 +142,9 @@ public record NodeParts(
      * without a leader. This method therefore reads the cluster version from the data directory, not from the catalog.
      */
     private Optional<byte[]> lossMarker(long wallMillis) {
-        return directory.requiredVersion() < ClusterVersion.SECOND
-                ? Optional.empty()
-                : Optional.of(CommandCodec.encode(Envelope.of(new LossMarker(wallMillis))));
+        return ClusterFeature.LOSS_MARKERS.isIn(directory.requiredVersion())
+                ? Optional.of(CommandCodec.encode(Envelope.of(new LossMarker(wallMillis))))
+                : Optional.empty();
     }
 
     private RaftConfig raftConfig(String memberId, SplitOrigin origin, int replicasHere) {

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.replica;
 
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
@@ -62,7 +63,7 @@ public final class SessionKeeper {
      * sessions must expire.
      */
     void poll() {
-        if (!version.isAtLeast(ClusterVersion.SECOND)) {
+        if (!version.isActive(ClusterFeature.SESSION_LIMITS)) {
             return;
         }
         for (LocalShard host : shards) {

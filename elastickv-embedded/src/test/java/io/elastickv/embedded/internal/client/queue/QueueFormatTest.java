@@ -122,12 +122,12 @@ class QueueFormatTest {
     void anImportRecognizesTheEntriesThatNeedTheFourthVersion() {
         QueueKeys keys = new QueueKeys("q");
         assertThat(List.of(
-                        QueueBackups.needsFourthVersion(
+                        QueueBackups.needsExtendedQueues(
                                 keys.head, QueueHead.create(-1, false).encode()),
-                        QueueBackups.needsFourthVersion(keys.timer(DETAILED_TIMER), DETAILED_TIMER.encode()),
-                        QueueBackups.needsFourthVersion(
+                        QueueBackups.needsExtendedQueues(keys.timer(DETAILED_TIMER), DETAILED_TIMER.encode()),
+                        QueueBackups.needsExtendedQueues(
                                 keys.head, QueueHead.create(1, true).encode()),
-                        QueueBackups.needsFourthVersion(keys.timer(TIMER), TIMER.encode())))
+                        QueueBackups.needsExtendedQueues(keys.timer(TIMER), TIMER.encode())))
                 .containsExactly(true, true, false, false);
     }
 

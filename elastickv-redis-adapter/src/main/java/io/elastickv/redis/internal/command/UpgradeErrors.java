@@ -1,20 +1,18 @@
 package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.UpgradeStatus;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.NodeInternals;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/** Decides whether the cluster's version allows a feature, and waits while the version is unknown. Thread-safe. */
-final class VersionGate {
-
-    /** The cluster version that introduced collections and hidden keys. */
-    static final int COLLECTIONS_VERSION = 3;
-
-    /** The cluster version that introduced the HyperLogLog commands. */
-    static final int FOURTH_VERSION = 4;
+/**
+ * Decides whether a command that needs an inactive {@link ClusterFeature} gets a Redis error at once, or waits because
+ * the node has not learned the cluster's version yet. The node does the waiting. Thread-safe.
+ */
+final class UpgradeErrors {
 
     private final Server server;
     private final @Nullable NodeInternals internals;
@@ -22,14 +20,14 @@ final class VersionGate {
     /** Whether this node has learned the cluster's version at least once. */
     private volatile boolean versionLearned;
 
-    VersionGate(Server server, @Nullable NodeInternals internals) {
+    UpgradeErrors(Server server, @Nullable NodeInternals internals) {
         this.server = server;
         this.internals = internals;
     }
 
-    /** Returns whether this node knows that cluster version 4 is active. */
-    boolean isFourthVersionActive() {
-        return internals != null && internals.isFourthVersionActive();
+    /** Returns whether this node knows that the feature is active. */
+    boolean isActive(ClusterFeature feature) {
+        return internals != null && internals.isActive(feature);
     }
 
     /** Returns whether collections, scripts, messages and the databases 1 to 15 are available. */
@@ -40,37 +38,37 @@ final class VersionGate {
     /**
      * Returns the node's internal operations.
      *
-     * @param feature the feature that needs the operations, for the error message
+     * @param subject the command or option that needs the operations, for the error message
      * @throws CommandException if cluster version 3 is not active
      */
-    NodeInternals require(String feature) {
+    NodeInternals require(String subject) {
         if (internals == null || !internals.supportsCollections()) {
-            throw needsVersion(COLLECTIONS_VERSION, feature);
+            throw needsVersion(ClusterFeature.COLLECTIONS, subject);
         }
         return internals;
     }
 
     /** Returns the error for a feature that needs a cluster version which is not active. */
-    static CommandException needsVersion(int version, String feature) {
-        return new CommandException("ERR " + feature + " needs cluster version " + version
+    static CommandException needsVersion(ClusterFeature feature, String subject) {
+        return new CommandException("ERR " + subject + " needs cluster version " + feature.version()
                 + ", which is not active yet: finish the upgrade of all nodes");
     }
 
     /**
-     * Returns a future that completes when this node knows that cluster version 4 is active. The future fails at once
+     * Returns a future that completes when this node knows that the feature is active. The future fails at once
      * if the upgrade is on hold or a node runs an older release.
      */
-    CompletableFuture<?> whenFourthVersionActive(String feature) {
+    CompletableFuture<?> whenActive(ClusterFeature feature, String subject) {
         NodeInternals node = internals;
         if (node == null) {
-            return CompletableFuture.failedFuture(needsVersion(FOURTH_VERSION, feature));
+            return CompletableFuture.failedFuture(needsVersion(feature, subject));
         }
         return server.offLoop(() -> server.node().admin().upgradeStatus(server.timeout()))
                 .thenCompose(status -> {
-                    if (isBeforeUpgrade(status, FOURTH_VERSION)) {
-                        throw needsVersion(FOURTH_VERSION, feature);
+                    if (isBeforeUpgrade(status, feature)) {
+                        throw needsVersion(feature, subject);
                     }
-                    return node.awaitFourthVersion();
+                    return node.whenActive(feature);
                 });
     }
 
@@ -91,10 +89,10 @@ final class VersionGate {
             return CompletableFuture.completedFuture(null);
         }
         return server.offLoop(() -> server.node().admin().upgradeStatus(server.timeout()))
-                .thenCompose(status -> isBeforeUpgrade(status, COLLECTIONS_VERSION)
+                .thenCompose(status -> isBeforeUpgrade(status, ClusterFeature.COLLECTIONS)
                         ? CompletableFuture.completedFuture(0L)
                         : node.size(HiddenKeys.SETTING).exceptionally(failure -> {
-                            if (status.activeVersion() >= COLLECTIONS_VERSION) {
+                            if (ClusterFeature.COLLECTIONS.isIn(status.activeVersion())) {
                                 throw new CompletionException(failure);
                             }
                             return 0L; // The activation is waiting for a node that is down.
@@ -117,11 +115,11 @@ final class VersionGate {
         }
         return server.offLoop(() -> server.node().admin().upgradeStatus(server.timeout()))
                 .thenCompose(status -> {
-                    if (status.activeVersion() >= COLLECTIONS_VERSION) {
+                    if (ClusterFeature.COLLECTIONS.isIn(status.activeVersion())) {
                         return node.size(HiddenKeys.SETTING).thenApply(ignored -> false);
                     }
                     versionLearned = true;
-                    return CompletableFuture.completedFuture(isBeforeUpgrade(status, COLLECTIONS_VERSION));
+                    return CompletableFuture.completedFuture(isBeforeUpgrade(status, ClusterFeature.COLLECTIONS));
                 });
     }
 
@@ -141,8 +139,8 @@ final class VersionGate {
         });
     }
 
-    private static boolean isBeforeUpgrade(UpgradeStatus status, int wanted) {
-        return status.activeVersion() < wanted
-                && (status.held() || status.nodeVersions().values().stream().anyMatch(version -> version < wanted));
+    private static boolean isBeforeUpgrade(UpgradeStatus status, ClusterFeature feature) {
+        return !feature.isIn(status.activeVersion())
+                && (status.held() || status.nodeVersions().values().stream().anyMatch(version -> !feature.isIn(version)));
     }
 }
