@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.control.ShardWarmUp;
+import io.elastickv.embedded.internal.node.membership.InitialVersion;
 import io.elastickv.embedded.internal.node.membership.Membership;
 import io.elastickv.embedded.internal.node.placement.CatalogFollower;
 import io.elastickv.embedded.internal.node.placement.NodePlacement;
@@ -86,6 +87,9 @@ final class Bootstrap {
         CatalogState known = startReplicas(formed, recovered);
         opened.run();
         placement.open(known);
+        if (recovered == null) {
+            expectInitialVersion(formed);
+        }
         LOG.info(
                 "node {} serves at {}: cluster {}, members {}, {} shards, {}",
                 config.name(),
@@ -97,6 +101,16 @@ final class Bootstrap {
                         ? "no data here"
                         : "data in " + config.storage().dataDirectory() + ", "
                                 + storage.memory().describe());
+    }
+
+    private void expectInitialVersion(ClusterLayout formed) {
+        InitialVersion version = new InitialVersion(
+                () -> placement.catalog().followed().settings().version(),
+                () -> formed.members().stream().map(Member::name).allMatch(peers::isUp),
+                () -> peers.versions(config.consensus().maxVersion()).values(),
+                System::nanoTime);
+        membership.expect(version);
+        placement.activate(version);
     }
 
     /** Starts the replicas, and returns the catalog state that is known before any peer has been contacted. */

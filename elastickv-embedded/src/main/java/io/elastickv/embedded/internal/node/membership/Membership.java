@@ -78,6 +78,7 @@ public final class Membership implements Greeting.Members {
     private final BooleanSupplier open;
     private final Runnable notifyPeers;
     private volatile @Nullable Long openSinceNanos;
+    private volatile @Nullable InitialVersion initialVersion;
 
     /**
      * Creates an instance and registers its RPC handlers.
@@ -397,12 +398,18 @@ public final class Membership implements Greeting.Members {
         }
     }
 
+    /** Makes this node report that it is not ready while the given version is pending. */
+    public void expect(InitialVersion version) {
+        initialVersion = version;
+    }
+
     /**
      * Returns the reason why this node is not fully operational, or null if the node is fully operational. There are
-     * two possible reasons:
+     * three possible reasons:
      *
      * <ul>
      *   <li>A shard has no known leader.
+     *   <li>This node is new to its cluster and has not received the cluster version yet.
      *   <li>This node has lost its data directory and is still rebuilding its replicas.
      * </ul>
      *
@@ -414,9 +421,13 @@ public final class Membership implements Greeting.Members {
                 .filter(shard -> shard.leader().isEmpty())
                 .map(ShardInfo::id)
                 .toList();
-        return leaderless.isEmpty()
-                ? rebuildProblem(revision)
-                : "no leader is known for shards " + leaderless + troubles(leaderless);
+        if (!leaderless.isEmpty()) {
+            return "no leader is known for shards " + leaderless + troubles(leaderless);
+        }
+        InitialVersion expected = initialVersion;
+        return expected != null && expected.isPending()
+                ? "the node has not received the cluster version yet"
+                : rebuildProblem(revision);
     }
 
     /**

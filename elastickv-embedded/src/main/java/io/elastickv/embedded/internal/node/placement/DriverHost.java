@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.SteadyClock;
 import io.elastickv.embedded.internal.node.membership.CatalogMirror;
+import io.elastickv.embedded.internal.node.membership.InitialVersion;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
@@ -53,6 +54,9 @@ final class DriverHost implements AutoCloseable {
      * because moving one replica has to wait for the next run about five times.
      */
     private static final long BUSY_PASS_MILLIS = 50;
+
+    /** The pause between attempts to commit the version of a new cluster, for which the founders are waiting. */
+    private static final long FOUNDING_PASS_MILLIS = 10;
 
     private static final long SCALING_MILLIS = 1_000;
     private static final long LATE_NANOS = 3_000_000_000L;
@@ -109,12 +113,22 @@ final class DriverHost implements AutoCloseable {
 
     /** Starts the periodic planning passes. Call it only once. */
     void start() {
-        scheduleAfter(PASS_MILLIS);
+        scheduleAfter(PASS_MILLIS, this::runAndReschedule);
     }
 
-    private void scheduleAfter(long millis) {
+    /** Runs frequent passes that only raise the cluster version, for as long as the given version is pending. */
+    void activate(InitialVersion version) {
+        scheduleAfter(FOUNDING_PASS_MILLIS, () -> {
+            if (version.isPending()) {
+                runPass(false);
+                activate(version);
+            }
+        });
+    }
+
+    private void scheduleAfter(long millis, Runnable task) {
         try {
-            ScheduledFuture<?> unused = thread.schedule(this::runAndReschedule, millis, TimeUnit.MILLISECONDS);
+            ScheduledFuture<?> unused = thread.schedule(task, millis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             LOG.debug("node {}: the placement driver stops because the node is closing", self, e);
         }
@@ -122,9 +136,9 @@ final class DriverHost implements AutoCloseable {
 
     private void runAndReschedule() {
         try {
-            runPass();
+            runPass(drives);
         } finally {
-            scheduleAfter(drives && leading && driver.isBusy(clock.getAsLong()) ? BUSY_PASS_MILLIS : PASS_MILLIS);
+            scheduleAfter(drives && leading && driver.isBusy(clock.getAsLong()) ? BUSY_PASS_MILLIS : PASS_MILLIS, this::runAndReschedule);
         }
     }
 
@@ -145,14 +159,14 @@ final class DriverHost implements AutoCloseable {
         return leads;
     }
 
-    private void runPass() {
+    private void runPass(boolean plans) {
         try {
             if (!leads()) {
                 return;
             }
             driver.raiseVersion(clock.getAsLong());
             publish();
-            if (drives && driver.isDue(clock.getAsLong())) {
+            if (plans && driver.isDue(clock.getAsLong())) {
                 driver.runIteration(clock);
                 publish();
                 scale();

@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.node.control.ControlProtocol;
 import io.elastickv.embedded.internal.node.directory.CatalogFile;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.membership.CatalogMirror;
+import io.elastickv.embedded.internal.node.membership.InitialVersion;
 import io.elastickv.embedded.internal.node.membership.JoinProtocol;
 import io.elastickv.embedded.internal.node.membership.Membership;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
@@ -178,6 +179,11 @@ public final class NodePlacement implements AutoCloseable {
         catalog.adopt(known);
         catalog.onChange(follower);
         driver.start();
+    }
+
+    /** Commits the version of a new cluster as soon as possible, if this node becomes the catalog's leader. */
+    public void activate(InitialVersion version) {
+        driver.activate(version);
     }
 
     /** Saves this node's copy of the catalog to disk. */

@@ -121,9 +121,8 @@ public final class PlacementDriver {
         int common = observations.versionOf(state.nodes().keySet());
         if (common > settings.version() && !settings.upgradeHeld()) {
             commit(state.edit().put(settings.withVersion(common)).toDelta(now));
-            // Report the new cluster version only if the old version was above 1. Every new cluster starts at version 1
-            // and raises the version automatically right away, so a change from version 1 is normally not a real
-            // upgrade.
+            // A change from version 1 is not reported, because that change normally sets the initial version of a new
+            // cluster and is not an upgrade.
             if (settings.version() > ClusterVersion.FIRST) {
                 events.decided(ClusterVersion.describe(common) + " is active");
             }
