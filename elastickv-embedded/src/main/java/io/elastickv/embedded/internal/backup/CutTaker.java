@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.backup;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Standing;
 import io.elastickv.embedded.internal.backup.LeaderCalls.Outcome;
@@ -67,7 +68,6 @@ final class CutTaker {
     private static final long FIRST_FREEZE_MILLIS = 250;
     private static final long MAX_FREEZE_MILLIS = 1_000;
     private static final long CALL_NANOS = 2_000_000_000L;
-    private static final long PAUSE_MILLIS = 20;
 
     /**
      * One shard's part of a cut, which is a consistent snapshot across all shards.
@@ -245,9 +245,9 @@ final class CutTaker {
                     return cut;
                 }
                 if (nanoTime.getAsLong() - deadlineNanos < 0) {
-                    pause.millis(PAUSE_MILLIS);
+                    pause.millis(Backoff.QUICK.firstMillis());
                 }
-                if (deadlineNanos - nanoTime.getAsLong() < PAUSE_MILLIS * 1_000_000) {
+                if (deadlineNanos - nanoTime.getAsLong() < Backoff.QUICK.firstNanos()) {
                     throw new ExportFailedException("the timeout expired while earlier snapshots and backups were"
                             + " being taken; use a longer timeout, or take fewer snapshots at the same time");
                 }
@@ -319,7 +319,7 @@ final class CutTaker {
                 throw new ExportFailedException(
                         (onlyBusy ? "" : "not every shard has a leader with a majority: ") + problem);
             }
-            pause.millis(PAUSE_MILLIS);
+            pause.millis(Backoff.QUICK.firstMillis());
         }
     }
 

@@ -4,6 +4,7 @@ import io.elastickv.api.BackupInfo;
 import io.elastickv.api.Backups.Progress;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Fetched;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
 import io.elastickv.embedded.internal.backup.CutTaker.Cut;
@@ -58,7 +59,6 @@ final class Exporter {
     private static final long MOST_SILENCE_NANOS = 15_000_000_000L;
 
     private static final long KEEP_ALIVE_NANOS = 5_000_000_000L;
-    private static final long PAUSE_MILLIS = 5;
 
     private final LeaderCalls calls;
     private final NodeFiles files;
@@ -169,7 +169,7 @@ final class Exporter {
                         || nowNanos - deadlineNanos >= 0) {
                     throw new ExportFailedException("shard " + part.shard() + ": " + outcome.problem());
                 }
-                pause.millis(PAUSE_MILLIS * 10);
+                pause.millis(Backoff.RESEND.firstMillis());
                 call = ask(export, part, next);
                 continue;
             }
@@ -184,7 +184,7 @@ final class Exporter {
                 }
                 if (next == from) {
                     // No new block is ready yet, because the leader is still writing the blocks to its temporary file.
-                    pause.millis(PAUSE_MILLIS);
+                    pause.millis(Backoff.BUSY.firstMillis());
                 }
                 keepAlive(export, left, nowNanos);
                 call = ask(export, part, next);

@@ -4,6 +4,7 @@ import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.NotAppliedException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.Backoff;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -22,7 +23,6 @@ final class RepeatedWrites {
     private static final int MAX_WRITES = 256;
     private static final long MAX_BYTES = 16L << 20;
     private static final Duration ATTEMPT = Duration.ofSeconds(10);
-    private static final long PAUSE_MILLIS = 100;
 
     /**
      * Starts a write of one or more key-value entries. The future's result is the number of those entries whose expiry
@@ -153,7 +153,7 @@ final class RepeatedWrites {
                 thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
         long pauseMillis = cause instanceof OverloadedException overloaded
                 ? Math.max(1, overloaded.retryAfter().toMillis())
-                : PAUSE_MILLIS;
+                : Backoff.STANDARD.firstMillis();
         synchronized (this) {
             unknown |= !(cause instanceof NotAppliedException);
             if (stopped

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.files;
 
+import io.elastickv.api.internal.Backoff;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,7 +18,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class WaitingFiles implements NodeFiles {
     private static final Logger LOG = LoggerFactory.getLogger(WaitingFiles.class);
-    private static final long PAUSE_NANOS = 20_000_000;
 
     private interface Attempt<T> {
         T run() throws IOException;
@@ -73,7 +73,7 @@ public final class WaitingFiles implements NodeFiles {
                         waiting = true;
                         beginWaiting(path);
                     }
-                    LockSupport.parkNanos(this, PAUSE_NANOS);
+                    LockSupport.parkNanos(this, Backoff.QUICK.firstNanos());
                 }
             }
         } finally {

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft;
 
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.GroupSnapshots.Capture;
 import io.elastickv.embedded.internal.raft.GroupSnapshots.Incoming;
@@ -22,8 +23,6 @@ import org.slf4j.LoggerFactory;
 public final class GroupCheckpoints {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupCheckpoints.class);
-    private static final long FIRST_RETRY_NANOS = 100_000_000L;
-    private static final long LONGEST_RETRY_NANOS = 5_000_000_000L;
     private static final long NEVER = Long.MIN_VALUE;
 
     /** How far the installation of the fetched snapshot has got. */
@@ -255,7 +254,7 @@ public final class GroupCheckpoints {
 
     /** Schedules another fetch with exponential backoff, because the last fetch failed or its snapshot was unusable. */
     public void retryLater() {
-        long delay = Math.min(LONGEST_RETRY_NANOS, FIRST_RETRY_NANOS << Math.min(fetchFailures, 10));
+        long delay = Backoff.STANDARD.nanos(fetchFailures);
         fetchFailures++;
         retryAtNanos = loop.nowNanos() + delay;
     }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft;
 
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.core.PeerProgress;
 import io.elastickv.embedded.internal.raft.core.RaftCore;
@@ -31,22 +32,6 @@ final class LeaderPreference {
     private static final long CANDIDATE_NANOS = 100_000_000L;
 
     /**
-     * The initial delay between election attempts in a group that a shard split has created. The delay is short because
-     * the group's replicas are created within milliseconds of each other, and requests are waiting.
-     */
-    private static final long PAUSE_AFTER_SPLIT_NANOS = 2_000_000L;
-
-    private static final long LONGEST_PAUSE_AFTER_SPLIT_NANOS = 8_000_000L;
-
-    /**
-     * The initial delay between election attempts. The group's other replicas may start at any time, so the delay is
-     * short at first and then doubles. A group that a shard split has just created uses
-     * {@link #PAUSE_AFTER_SPLIT_NANOS} instead.
-     */
-    private static final long FIRST_PAUSE_NANOS = 20_000_000L;
-
-    private static final long LONGEST_PAUSE_NANOS = 160_000_000L;
-    /**
      * How long the group's preferred leader waits after a restart before it campaigns. The delay is longer than the
      * heartbeat interval. If the group already has a leader, the restarted replica therefore receives a heartbeat first
      * and does not campaign.
@@ -66,8 +51,8 @@ final class LeaderPreference {
     private boolean preferredWasAway;
 
     private long campaignAgainNanos = NEVER;
-    private long pauseNanos = FIRST_PAUSE_NANOS;
-    private long longestPauseNanos = LONGEST_PAUSE_NANOS;
+    private Backoff backoff = Backoff.QUICK;
+    private int retries;
 
     LeaderPreference(int groupId, String selfNode, @Nullable String preferredNode, RaftCore core) {
         this.groupId = groupId;
@@ -93,8 +78,8 @@ final class LeaderPreference {
 
     /** Campaigns immediately, and retries with backoff until the group has a leader. */
     void campaign(long nowNanos) {
-        campaignAgainNanos = nowNanos + pauseNanos;
-        pauseNanos = Math.min(2 * pauseNanos, longestPauseNanos);
+        campaignAgainNanos = nowNanos + backoff.nanos(retries);
+        retries++;
         core.campaign();
     }
 
@@ -104,8 +89,8 @@ final class LeaderPreference {
 
     /** Campaigns like {@link #campaign}, but with the shorter retry delays for a group that a split has created. */
     void campaignAfterSplit(long nowNanos) {
-        pauseNanos = PAUSE_AFTER_SPLIT_NANOS;
-        longestPauseNanos = LONGEST_PAUSE_AFTER_SPLIT_NANOS;
+        backoff = Backoff.SPLIT;
+        retries = 0;
         campaign(nowNanos);
     }
 
@@ -133,7 +118,8 @@ final class LeaderPreference {
                 campaign(nowNanos);
             } else {
                 campaignAgainNanos = NEVER;
-                longestPauseNanos = LONGEST_PAUSE_NANOS;
+                backoff = Backoff.QUICK;
+                retries = 0;
             }
         }
         if (handBackAtNanos != NEVER && !preferredWasAway && preferredLeads()) {

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.routing;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.command.Blocker;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
@@ -11,6 +12,7 @@ import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.command.RangeQuery;
 import io.elastickv.embedded.internal.command.TransactionQuery;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,23 +25,20 @@ final class AnswerHandler implements Attempts.Outcomes {
 
     private static final Logger LOG = LoggerFactory.getLogger(AnswerHandler.class);
 
-    /**
-     * The pause between two attempts of a large write that is waiting for a lock. The pause lets this node send other
-     * large writes in the meantime.
-     */
-    private static final long LARGE_WRITE_PAUSE_NANOS = 20_000_000L;
-
     /** After this many failed attempts to reach the leader, a transaction continues without its key locks. */
     private static final int KEY_LOCK_ATTEMPTS = 6;
 
+    /** The replication factor of most shards. */
+    private static final int TYPICAL_REPLICAS = 3;
+
     private final ShardClient client;
     private final Failures failures;
-    private final Backoff backoff;
+    private final LongUnaryOperator jitter;
 
-    AnswerHandler(ShardClient client, Failures failures, Backoff backoff) {
+    AnswerHandler(ShardClient client, Failures failures, LongUnaryOperator jitter) {
         this.client = client;
         this.failures = failures;
-        this.backoff = backoff;
+        this.jitter = jitter;
     }
 
     @Override
@@ -93,8 +92,9 @@ final class AnswerHandler implements Attempts.Outcomes {
             // operation had an effect.
             client.retryIn(operation, operation.deadlineNanos - client.loop().nowNanos());
         } else {
+            // A large write pauses while it waits for a lock, so that this node can send other large writes.
             boolean large = operation instanceof ShardOperation.Write write && write.sendingBytes > 0;
-            client.retryIn(operation, large ? LARGE_WRITE_PAUSE_NANOS : 0);
+            client.retryIn(operation, large ? Backoff.QUICK.firstNanos() : 0);
         }
     }
 
@@ -232,7 +232,12 @@ final class AnswerHandler implements Attempts.Outcomes {
         if (better || client.ownerOf(operation) != client) {
             client.attempt(operation);
         } else {
-            client.retryIn(operation, backoff.afterAttempt(operation.attemptsHere, operation.overloaded));
+            // Unless the leader is overloaded, the delay doubles only after every replica has been tried once, because
+            // the last replica may be the only one that knows the leader.
+            long delayNanos = operation.overloaded
+                    ? Backoff.BUSY.jitteredNanos(operation.attemptsHere, jitter)
+                    : Backoff.NO_LEADER.jitteredNanos(operation.attemptsHere / TYPICAL_REPLICAS, jitter);
+            client.retryIn(operation, delayNanos);
         }
     }
 }

@@ -4,6 +4,7 @@ import io.elastickv.api.CallMetrics;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
@@ -29,6 +30,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -55,7 +57,7 @@ public final class Router implements Routes {
     private final Attempts.Calls calls;
     private final BiConsumer<Integer, RpcHandler> handlers;
     private final Admission admission;
-    private final Backoff backoff;
+    private final LongUnaryOperator jitter;
     private final Scheduler scheduler;
     private final FullNodes fullNodes = new FullNodes();
     private final Object lock = new Object();
@@ -119,14 +121,14 @@ public final class Router implements Routes {
             BiConsumer<Integer, RpcHandler> handlers,
             int maxOperations,
             long maxBytes,
-            Backoff backoff,
+            LongUnaryOperator jitter,
             Scheduler scheduler) {
         this.self = self;
         this.calls = calls;
         this.handlers = handlers;
         this.waiting = new WaitingRoom(self, maxOperations);
         this.versions = new VersionGate(self, maxOperations);
-        this.backoff = backoff;
+        this.jitter = jitter;
         this.scheduler = scheduler;
         this.admission = new Admission(maxOperations, maxBytes);
         this.server = new RouterServer(self, this, calls, MemoryLimits.HERE.forwardedBytes());
@@ -233,7 +235,7 @@ public final class Router implements Routes {
 
     private void newClient(ShardRoute route, EventLoop loop) {
         ShardClient client =
-                new ShardClient(self, route, loop, calls, admission, this, backoff, endpoints.get(route.id()));
+                new ShardClient(self, route, loop, calls, admission, this, jitter, endpoints.get(route.id()));
         route.client(client);
         String refused = refusal;
         if (refused != null) {

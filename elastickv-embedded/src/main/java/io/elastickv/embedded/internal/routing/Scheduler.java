@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.routing;
 
+import io.elastickv.api.internal.Backoff;
 import java.util.concurrent.BlockingQueue;
 import java.util.random.RandomGenerator;
 
@@ -32,6 +33,6 @@ public interface Scheduler {
 
     /** Returns a random pause that doubles with each attempt, from about 0.2 ms to about 25 ms. */
     default long backoffNanos(int attempt) {
-        return random().nextLong(400_000L << Math.min(attempt, 7));
+        return random().nextLong(Backoff.CONFLICT.nanos(attempt));
     }
 }

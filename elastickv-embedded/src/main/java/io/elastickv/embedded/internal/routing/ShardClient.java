@@ -4,11 +4,13 @@ import io.elastickv.api.ElastickvException;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.InvalidRequestException.Reason;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.QueryResult;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +41,7 @@ final class ShardClient implements EventLoop.Ticker {
     private final EventLoop loop;
     private final Admission admission;
     private final Routes routes;
-    private final Backoff backoff;
+    private final LongUnaryOperator jitter;
     private final Attempts attempts;
     private final PendingOperations pending;
     private final ClientSession session;
@@ -55,17 +57,17 @@ final class ShardClient implements EventLoop.Ticker {
             Attempts.Calls calls,
             Admission admission,
             Routes routes,
-            Backoff backoff,
+            LongUnaryOperator jitter,
             @Nullable ShardEndpoint local) {
         this.self = self;
         this.route = route;
         this.loop = loop;
         this.admission = admission;
         this.routes = routes;
-        this.backoff = backoff;
+        this.jitter = jitter;
         this.failures = new Failures(self, route);
         this.attempts =
-                new Attempts(self, route, loop, calls, routes, new AnswerHandler(this, failures, backoff), local);
+                new Attempts(self, route, loop, calls, routes, new AnswerHandler(this, failures, jitter), local);
         this.pending = new PendingOperations(loop, this);
         this.session = new ClientSession(self, route, loop, this);
     }
@@ -142,7 +144,7 @@ final class ShardClient implements EventLoop.Ticker {
             if (!admission.maySend(write)) {
                 write.overloaded = true;
                 write.lastProblem = "the write was waiting for other large writes from this node";
-                retryIn(write, backoff.afterAttempt(1, true));
+                retryIn(write, Backoff.BUSY.jitteredNanos(1, jitter));
                 return;
             }
             if (!session.number(write)) {
@@ -228,7 +230,7 @@ final class ShardClient implements EventLoop.Ticker {
         operation.misses++;
         operation.lastProblem = "the slot has moved to another shard, and its new owner is not known yet";
         routes.isStale(operation.slot);
-        retryIn(operation, backoff.afterMiss(operation.misses));
+        retryIn(operation, Backoff.MOVED.jitteredNanos(operation.misses, jitter));
     }
 
     private void divideAgain(ShardOperation.Read read) {

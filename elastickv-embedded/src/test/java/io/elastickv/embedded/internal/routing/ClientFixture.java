@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;

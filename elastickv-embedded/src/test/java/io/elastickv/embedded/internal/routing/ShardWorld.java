@@ -129,7 +129,7 @@ final class ShardWorld implements AutoCloseable {
                     (method, handler) -> {},
                     100_000,
                     1 << 30,
-                    new Backoff(bound -> (long) (random.nextDouble() * bound)),
+                    bound -> (long) (random.nextDouble() * bound),
                     new SystemScheduler("test"));
             router.open(claims, id -> manual.loop());
             routers.add(router);

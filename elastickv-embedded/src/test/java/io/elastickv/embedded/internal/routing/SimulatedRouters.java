@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.nio.ByteBuffer;
 import java.util.function.BiFunction;
+import java.util.function.LongUnaryOperator;
 
 /** Gives the simulation access to the constructor of {@link Router} that replaces the network and the clock. */
 public final class SimulatedRouters {
@@ -53,7 +54,7 @@ public final class SimulatedRouters {
                 return transport.reaches(peer);
             }
         };
-        Backoff backoff = new Backoff(bound -> scheduler.random().nextLong(bound));
-        return new Router(self, calls, transport::register, 1_000, 16 << 20, backoff, scheduler);
+        LongUnaryOperator jitter = bound -> scheduler.random().nextLong(bound);
+        return new Router(self, calls, transport::register, 1_000, 16 << 20, jitter, scheduler);
     }
 }

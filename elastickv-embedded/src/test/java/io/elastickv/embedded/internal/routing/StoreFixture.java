@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.client.CallbackBatcher;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.txn.Coordinators;

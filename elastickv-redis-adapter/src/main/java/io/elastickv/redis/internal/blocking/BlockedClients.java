@@ -3,6 +3,7 @@ package io.elastickv.redis.internal.blocking;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.redis.internal.command.Failures;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
@@ -55,8 +56,6 @@ public final class BlockedClients {
     public static final Reply ABANDONED = Replies.NONE;
 
     private static final Logger LOG = LoggerFactory.getLogger(BlockedClients.class);
-    private static final long FIRST_PAUSE_MILLIS = 25;
-    private static final int MAX_PAUSE_DOUBLINGS = 5;
 
     private final ScheduledExecutorService executor;
     private final Changes changes;
@@ -294,9 +293,9 @@ public final class BlockedClients {
     /** Puts a line to sleep for a short time after a failure of the store. */
     private void pause(WaitLine line) {
         line.cancelWakeUp();
-        long millis = FIRST_PAUSE_MILLIS << line.failures;
-        line.failures = Math.min(line.failures + 1, MAX_PAUSE_DOUBLINGS);
-        line.wakeUp = executor.schedule(() -> wake(line), millis, TimeUnit.MILLISECONDS);
+        long nanos = Backoff.RESEND.nanos(line.failures);
+        line.failures++;
+        line.wakeUp = executor.schedule(() -> wake(line), nanos, TimeUnit.NANOSECONDS);
         admitNewcomers(line);
     }
 

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.client.coordination;
 
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.Ticket;
@@ -134,7 +135,7 @@ final class Acquisition {
 
     private void requestFailed(Throwable failure) {
         if (!stopped && hasQueued && waitNanos > 0 && !tickets.hasEnded()) {
-            store.after(Claim.RETRY_NANOS, this::attempt);
+            store.after(Backoff.LEASE.firstNanos(), this::attempt);
         } else {
             fail(new UnavailableException("could not acquire " + wanted.name() + ": " + failure.getMessage(), failure));
         }

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.client.coordination;
 import io.elastickv.api.Election;
 import io.elastickv.api.Fence;
 import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.Futures;
 import java.util.Optional;
@@ -21,7 +22,6 @@ import org.slf4j.LoggerFactory;
  */
 final class Candidacy implements Election {
     private static final Logger LOG = LoggerFactory.getLogger(Candidacy.class);
-    private static final long PAUSE_NANOS = 200_000_000L;
 
     /** Completes when the candidate has withdrawn and the listener has returned for the last time. */
     final CompletableFuture<Boolean> ended = new CompletableFuture<>();
@@ -79,7 +79,7 @@ final class Candidacy implements Election {
             ended.complete(true);
             return;
         }
-        store.after(PAUSE_NANOS, this::campaign);
+        store.after(Backoff.PATIENT.firstNanos(), this::campaign);
         abortStep = () -> ended.complete(true);
     }
 

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.client.coordination;
 
 import io.elastickv.api.NotAppliedException;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.Ticket;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 abstract class Claim {
     /** The pause before a failed renewal or release is repeated. */
-    static final long RETRY_NANOS = 500_000_000L;
+    static final long RETRY_NANOS = Backoff.LEASE.firstNanos();
 
     private static final Logger LOG = LoggerFactory.getLogger(Claim.class);
 

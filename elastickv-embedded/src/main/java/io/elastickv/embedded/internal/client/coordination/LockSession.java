@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.client.coordination;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.CoordinationAnswer;
@@ -111,7 +112,7 @@ final class LockSession {
                 Futures.consume(sent, done -> gone(), failure -> {
                     released.complete(false);
                     if (!store.hasEnded()) {
-                        store.after(RETRY_NANOS, this::sendRelease);
+                        store.after(Backoff.LEASE.firstNanos(), this::sendRelease);
                     }
                 });
                 return sent;
@@ -209,7 +210,7 @@ final class LockSession {
             Futures.consume(
                     sendAll(tickets, this::renew),
                     done -> renewalEnded(tickets, nowNanos, Math.max(0, nowNanos + leaseNanos / 4 - store.nanoTime())),
-                    failure -> renewalEnded(tickets, nowNanos, Claim.RETRY_NANOS));
+                    failure -> renewalEnded(tickets, nowNanos, Backoff.LEASE.firstNanos()));
         }
     }
 

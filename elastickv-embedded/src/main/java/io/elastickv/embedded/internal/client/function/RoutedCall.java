@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.client.function;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.OutcomeUnknownException;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
@@ -29,7 +30,6 @@ import org.jspecify.annotations.Nullable;
 final class RoutedCall {
 
     private static final long LEADER_CHECK_NANOS = 250_000_000L;
-    private static final long RETRY_PAUSE_NANOS = 50_000_000L;
 
     /**
      * The parts of a node that all its calls use.
@@ -212,7 +212,7 @@ final class RoutedCall {
     private boolean mayRepeat() {
         long nowNanos = store.nanoTime();
         return !store.hasEnded()
-                && deadlineNanos - nowNanos > RETRY_PAUSE_NANOS + (deadlineNanos - beganNanos) / 10
+                && deadlineNanos - nowNanos > Backoff.RESEND.firstNanos() + (deadlineNanos - beganNanos) / 10
                 && nowNanos - beganNanos < CallId.REPEAT_WINDOW.toNanos();
     }
 
@@ -226,7 +226,7 @@ final class RoutedCall {
             return;
         }
         inDoubt |= unknown;
-        store.after(node.runner.canRun(request) ? 0 : RETRY_PAUSE_NANOS, () -> route(target));
+        store.after(node.runner.canRun(request) ? 0 : Backoff.RESEND.firstNanos(), () -> route(target));
     }
 
     private void finish(FunctionAnswer answer) {

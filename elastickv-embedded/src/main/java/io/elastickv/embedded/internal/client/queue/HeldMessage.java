@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.client.queue;
 
 import io.elastickv.api.CodecException;
 import io.elastickv.api.ElastickvException;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.queue.QueueRequest.Action;
 import io.elastickv.embedded.internal.common.Futures;
@@ -92,7 +93,7 @@ final class HeldMessage<T> implements StoreMessage.Holder {
         if (lease.isBeingExtended() || lease.nanosUntilRenewal() > 0) {
             renewAfter(0);
         } else if (!overdue) {
-            long retryNanos = store.nanoTime() + Settlements.RETRY_INTERVAL_NANOS;
+            long retryNanos = store.nanoTime() + Backoff.STANDARD.firstNanos();
             Futures.consume(extend(), valid -> renewAfter(0), failure -> renewAfter(retryNanos - store.nanoTime()));
         } else if (current == State.WAITING) {
             if (!giveBack()) {

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.client.queue;
 import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.QueueMessage;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.Futures;
 import java.util.LinkedHashSet;
@@ -21,7 +22,6 @@ import org.slf4j.LoggerFactory;
  */
 final class QueueListener<T> implements DistributedQueue.Listener, NodeQueues.Receiver {
     private static final Logger LOG = LoggerFactory.getLogger(QueueListener.class);
-    private static final long PAUSE_AFTER_FAILURE_NANOS = 1_000_000_000L;
 
     private final StoreQueue<T> queue;
     private final Store store;
@@ -96,7 +96,7 @@ final class QueueListener<T> implements DistributedQueue.Listener, NodeQueues.Re
             end();
             if (!isStopped() && !store.hasEnded()) {
                 LOG.warn("A listener could not receive from {}, and will try again", queue, failure);
-                store.after(PAUSE_AFTER_FAILURE_NANOS, QueueListener.this::receiveNext);
+                store.after(Backoff.SLOW.firstNanos(), QueueListener.this::receiveNext);
             }
         }
 

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.client.queue;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.Futures;
 import java.util.LinkedHashMap;
@@ -16,11 +17,6 @@ import java.util.function.Supplier;
  * failure. A repetition is safe, because the queue ignores a receipt that has been used. Thread-safe.
  */
 final class Settlements {
-    /**
-     * The minimum time between the starts of two attempts. The time is shorter than the pause of the waiting consumers,
-     * so that a repeated acknowledgement reaches the queue before this node asks for messages again.
-     */
-    static final long RETRY_INTERVAL_NANOS = 100_000_000L;
 
     private final Store store;
 
@@ -47,7 +43,9 @@ final class Settlements {
     }
 
     private void attempt(Supplier<CompletableFuture<Boolean>> attempt, CompletableFuture<Boolean> result) {
-        long nextNanos = store.nanoTime() + RETRY_INTERVAL_NANOS;
+        // The interval is shorter than the pause of the waiting consumers, so that a repeated acknowledgement reaches
+        // the queue before this node asks for messages again.
+        long nextNanos = store.nanoTime() + Backoff.STANDARD.firstNanos();
         Futures.consume(Futures.guarded(attempt), result::complete, failure -> {
             long pauseNanos = nextNanos - store.nanoTime();
             if (store.hasEnded() || !isTemporary(failure)) {

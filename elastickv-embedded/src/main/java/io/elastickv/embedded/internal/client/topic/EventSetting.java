@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.HiddenKeys;
 import io.elastickv.api.internal.KeyspaceEvents;
@@ -26,7 +27,6 @@ import org.slf4j.LoggerFactory;
  */
 final class EventSetting {
     private static final Logger LOG = LoggerFactory.getLogger(EventSetting.class);
-    private static final long RETRY_NANOS = 1_000_000_000L;
 
     private final Store store;
     private final ChangePolls polls;
@@ -115,7 +115,7 @@ final class EventSetting {
         Futures.consume(Futures.guarded(attempt), done -> then.run(), failure -> {
             LOG.debug("the setting for keyspace notifications is not available; retrying", failure);
             if (!store.hasEnded()) {
-                store.after(RETRY_NANOS, () -> untilDone(attempt, then));
+                store.after(Backoff.SLOW.firstNanos(), () -> untilDone(attempt, then));
             }
         });
     }

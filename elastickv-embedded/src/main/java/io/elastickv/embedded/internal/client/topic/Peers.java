@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.client.topic;
 
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.MessageBus.Scope;
 import io.elastickv.embedded.internal.client.Store;
@@ -29,7 +30,6 @@ import java.util.function.Supplier;
 final class Peers {
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
 
-    private static final long PROBE_PAUSE_NANOS = 100_000_000L;
     private static final byte[] PROBE = ByteWriter.encode(new PeerRequest.Count(Scope.CHANNEL, false, List.of()));
 
     private final String self;
@@ -98,7 +98,7 @@ final class Peers {
                     if (answer.isPresent() || store.hasEnded() || !nodes.get().contains(node)) {
                         silent.remove(node);
                     } else {
-                        store.after(PROBE_PAUSE_NANOS, () -> probe(node));
+                        store.after(Backoff.STANDARD.firstNanos(), () -> probe(node));
                     }
                 }),
                 "probing a node that did not answer");

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
@@ -46,8 +47,6 @@ import org.slf4j.LoggerFactory;
 public final class Checkpointer {
 
     private static final Logger LOG = LoggerFactory.getLogger(Checkpointer.class);
-    private static final long FIRST_RETRY_NANOS = 1_000_000_000L;
-    private static final long LONGEST_RETRY_NANOS = 60_000_000_000L;
 
     /** The minimum time between two checkpoints of the same group. */
     private static final long PAUSE_NANOS = 200_000_000L;
@@ -365,7 +364,7 @@ public final class Checkpointer {
                 now.failures = 0;
             } else {
                 failures = ++now.failures;
-                delayNanos = Math.min(LONGEST_RETRY_NANOS, FIRST_RETRY_NANOS << Math.min(failures - 1, 6));
+                delayNanos = Backoff.SLOW.nanos(failures - 1);
             }
             now.notBeforeNanos = nanos.getAsLong() + delayNanos;
         }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.control;
 
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.command.CopyId;
 import io.elastickv.embedded.internal.command.OwnershipCommand.CopyPart;
 import io.elastickv.embedded.internal.command.OwnershipCommand.DiscardCopy;
@@ -41,9 +42,6 @@ final class ChunkTransfer {
     record Context(
             OwnershipChanges owners, ChunkSender.Later later, SlotMoves.Sizes sizes, LongUnaryOperator attempts) {}
 
-    private static final long FIRST_RETRY_NANOS = 25_000_000L;
-    private static final long MAX_RETRY_NANOS = 400_000_000L;
-
     /**
      * How long the transfer may make no progress before it ends. The placement driver, which coordinates merges, can
      * then start a new transfer.
@@ -83,7 +81,7 @@ final class ChunkTransfer {
     private long sentBytes;
     private long nextMemoryCheckBytes;
     private long progressNanos;
-    private long retryNanos = FIRST_RETRY_NANOS;
+    private int retries;
     private int catchUpParts;
     private long earlierBacklogBytes = Long.MAX_VALUE;
     private boolean readyToGive;
@@ -295,7 +293,7 @@ final class ChunkTransfer {
         if (answer.isDone()) {
             problem = "";
             progressNanos = host.loop().nowNanos();
-            retryNanos = FIRST_RETRY_NANOS;
+            retries = 0;
             step();
         } else {
             retry(answer.text());
@@ -312,8 +310,8 @@ final class ChunkTransfer {
         if (leader != null) {
             target = target.at(target.shard(), leader);
         }
-        host.loop().tickAt(ignored -> step(), host.loop().nowNanos() + retryNanos);
-        retryNanos = Math.min(2 * retryNanos, MAX_RETRY_NANOS);
+        host.loop().tickAt(ignored -> step(), host.loop().nowNanos() + Backoff.RESEND.nanos(retries));
+        retries++;
     }
 
     private Consumer<Answer> onLoop(Consumer<Answer> callback) {

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.control;
 
 import io.elastickv.api.Readiness;
 import io.elastickv.api.ReplicaInfo;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.base.Waiting;
@@ -39,8 +40,6 @@ public final class ReadinessCheck {
      * leaders of the other groups.
      */
     private static final long ANSWER_NANOS = 200_000_000L;
-
-    private static final long PAUSE_MILLIS = 20;
 
     private final String self;
     /**
@@ -104,7 +103,7 @@ public final class ReadinessCheck {
                 health.heard(ask(group.getKey(), deadlineNanos), Duration.ofNanos(System.nanoTime() - began));
                 return health.isWhole() || (health.missing(node) == null && health.needed(node) == null);
             });
-        } while (!open.isEmpty() && System.nanoTime() - deadlineNanos < 0 && Waiting.pause(PAUSE_MILLIS));
+        } while (!open.isEmpty() && System.nanoTime() - deadlineNanos < 0 && Waiting.pause(Backoff.QUICK.firstMillis()));
         List<String> missing = new ArrayList<>();
         List<String> needed = new ArrayList<>();
         groups.forEach((group, health) -> {

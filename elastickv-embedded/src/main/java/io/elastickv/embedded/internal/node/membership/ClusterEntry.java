@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.membership;
 
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -40,7 +41,6 @@ public final class ClusterEntry {
     private static final long POLL_MILLIS = 100;
     private static final int MAX_REFUSALS = 3;
     private static final long FOUNDING_TIMEOUT_NANOS = 10_000_000_000L;
-    private static final long REJOIN_RETRY_NANOS = 1_000_000_000L;
 
     private final NodeConfig config;
     private final NodeConfig.Contacts contacts;
@@ -280,7 +280,7 @@ public final class ClusterEntry {
                     // node as a member. So try again if the response's member list is older than the list that this
                     // node already knows.
                     if (joined.isOlderThan(known)) {
-                        threads.after(REJOIN_RETRY_NANOS, () -> threads.control(this::rejoin));
+                        threads.after(Backoff.SLOW.firstNanos(), () -> threads.control(this::rejoin));
                     }
                 },
                 reason -> LOG.error(

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.membership;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.LostMajority;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.common.RpcMethods;
@@ -30,7 +31,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,7 +46,6 @@ import org.slf4j.LoggerFactory;
 public final class LostMajorities {
 
     private static final Logger LOG = LoggerFactory.getLogger(LostMajorities.class);
-    private static final long PAUSE_MILLIS = 100;
 
     /** The time allowed for the other surviving nodes to notice a member's death after this node has noticed it. */
     private static final long DETECTION_LAG_NANOS = 3_000_000_000L;
@@ -119,7 +118,7 @@ public final class LostMajorities {
             if (problem.isEmpty()) {
                 return losses;
             }
-            if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(PAUSE_MILLIS)) {
+            if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(Backoff.STANDARD.firstMillis())) {
                 throw new UnavailableException(
                         problem + ". The recovery continues in the background; repeat the request to wait for it");
             }
@@ -151,10 +150,10 @@ public final class LostMajorities {
             if (objection == null) {
                 return groups;
             }
-            long nextNanos = System.nanoTime() + 2 * TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS);
+            long nextNanos = System.nanoTime() + 2 * Backoff.STANDARD.firstNanos();
             if (nextNanos - deadlineNanos >= 0
                     || (objection.refutes() && nextNanos - refuseAtNanos >= 0)
-                    || !Waiting.pause(PAUSE_MILLIS)) {
+                    || !Waiting.pause(Backoff.STANDARD.firstMillis())) {
                 throw objection.refutes() ? invalid(objection.text()) : new UnavailableException(objection.text());
             }
         }
@@ -209,7 +208,7 @@ public final class LostMajorities {
             if (unheard.isEmpty()) {
                 return left;
             }
-            if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(PAUSE_MILLIS)) {
+            if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(Backoff.STANDARD.firstMillis())) {
                 throw new UnavailableException("nodes " + unheard
                         + " do not answer, and may hold the data that seems to be lost."
                         + " Start these nodes. If their data is gone permanently, repeat the request and"

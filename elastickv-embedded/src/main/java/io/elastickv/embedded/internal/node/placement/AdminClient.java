@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.placement;
 
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.Waiting;
@@ -30,7 +31,6 @@ import org.jspecify.annotations.Nullable;
 final class AdminClient {
 
     private static final long ATTEMPT_NANOS = 3_000_000_000L;
-    private static final long PAUSE_MILLIS = 20;
 
     private final String self;
     private final Router router;
@@ -72,7 +72,7 @@ final class AdminClient {
                     case NO_LEADER -> problem = "the catalog's leader has changed, and the new leader is not known yet";
                 }
             }
-            if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(PAUSE_MILLIS)) {
+            if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(Backoff.QUICK.firstMillis())) {
                 throw new UnavailableException("node " + self + ": " + problem);
             }
         }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.replica;
 
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.core.HistoryReplacedException;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
@@ -29,8 +30,6 @@ final class ReplicaReopener {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaReopener.class);
-    private static final long FIRST_WAIT_NANOS = 1_000_000_000L;
-    private static final int MOST_DOUBLINGS = 8;
     private static final long FORGOTTEN_NANOS = 600_000_000_000L;
 
     private record Attempts(int count, long notBeforeNanos, boolean inProgress) {}
@@ -108,13 +107,13 @@ final class ReplicaReopener {
             return false;
         }
         if (before == null || now - before.notBeforeNanos > FORGOTTEN_NANOS) {
-            attempts.put(shard, new Attempts(0, now + FIRST_WAIT_NANOS, false));
+            attempts.put(shard, new Attempts(0, now + Backoff.SLOW.firstNanos(), false));
             return false;
         }
         if (now - before.notBeforeNanos < 0) {
             return false;
         }
-        long wait = FIRST_WAIT_NANOS << Math.min(before.count + 1, MOST_DOUBLINGS);
+        long wait = Backoff.SLOW.nanos(before.count + 1);
         attempts.put(shard, new Attempts(before.count + 1, now + wait, true));
         return true;
     }
