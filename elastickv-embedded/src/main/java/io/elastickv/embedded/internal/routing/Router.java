@@ -127,7 +127,7 @@ public final class Router implements Routes {
         this.calls = calls;
         this.handlers = handlers;
         this.waiting = new WaitingRoom(self, maxOperations);
-        this.versions = new VersionGate(self, maxOperations);
+        this.versions = new VersionGate(self, maxOperations, scheduler);
         this.jitter = jitter;
         this.scheduler = scheduler;
         this.admission = new Admission(maxOperations, maxBytes);

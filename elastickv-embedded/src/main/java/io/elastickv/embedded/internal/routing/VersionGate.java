@@ -1,11 +1,15 @@
 package io.elastickv.embedded.internal.routing;
 
+import io.elastickv.api.UnavailableException;
 import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds back an operation until the {@link ClusterFeature} that the operation needs is active.
@@ -18,24 +22,23 @@ final class VersionGate {
     /** The time after joining the cluster within which a node learns which versions the other members support. */
     private static final long GRACE_PERIOD_NANOS = 10_000_000_000L;
 
-    /** The interval between calls of {@link #expire}. A wait is due this much early, to fail within its timeout. */
-    private static final long MARGIN_NANOS = 100_000_000L;
+    /** How long before its deadline a wait fails, so that the caller receives the reason instead of a timeout. */
+    private static final long MARGIN_NANOS = 25_000_000L;
 
-    /** The operations that wait for one cluster version, in {@link #enter} and in {@link #await}. */
-    private record Rooms(WaitingRoom limited, WaitingRoom patient) {
-        void forEach(Consumer<WaitingRoom> action) {
-            action.accept(limited);
-            action.accept(patient);
-        }
-    }
+    private final Map<Integer, WaitingRoom> rooms = new HashMap<>();
 
-    private final Map<Integer, Rooms> rooms = new HashMap<>();
+    /** The unfinished calls of {@link #await}, in their order. Guarded by this. */
+    private final Map<CompletableFuture<Boolean>, ClusterFeature> waits = new LinkedHashMap<>();
+
+    private final Scheduler scheduler;
+    private volatile @Nullable String refusal;
     private volatile int active = ClusterVersion.FIRST;
     private volatile long graceEndNanos;
 
-    VersionGate(String self, int maxOperations) {
+    VersionGate(String self, int maxOperations, Scheduler scheduler) {
+        this.scheduler = scheduler;
         for (int version = ClusterVersion.SECOND; version <= ClusterVersion.CURRENT; version++) {
-            rooms.put(version, new Rooms(new WaitingRoom(self, maxOperations), new WaitingRoom(self, Integer.MAX_VALUE)));
+            rooms.put(version, new WaitingRoom(self, maxOperations));
         }
     }
 
@@ -50,11 +53,19 @@ final class VersionGate {
     void activated(int version) {
         int before = active;
         active = Math.max(before, version);
-        rooms.forEach((needed, both) -> {
+        rooms.forEach((needed, room) -> {
             if (needed > before && needed <= version) {
-                both.forEach(WaitingRoom::open);
+                room.open();
             }
         });
+        satisfiedWaits().forEach(wait -> wait.complete(true));
+    }
+
+    private synchronized List<CompletableFuture<Boolean>> satisfiedWaits() {
+        return waits.entrySet().stream()
+                .filter(wait -> isActive(wait.getValue()))
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     boolean isActive(int version) {
@@ -70,7 +81,28 @@ final class VersionGate {
      * grace period, and does not limit the number of waiting operations.
      */
     void await(ClusterFeature feature, long deadlineNanos, Completion<Boolean> completion) {
-        roomsOf(feature).patient.enter(deadlineNanos - MARGIN_NANOS, completion, () -> completion.success(true));
+        CompletableFuture<Boolean> wait = new CompletableFuture<>();
+        synchronized (this) {
+            waits.put(wait, feature);
+        }
+        if (isActive(feature)) {
+            wait.complete(true);
+        }
+        // The timer also ends the wait at a shutdown, because a closed scheduler runs its tasks at once.
+        Runnable cancelTimer = scheduler.after(
+                Math.max(0, deadlineNanos - MARGIN_NANOS - scheduler.nanoTime()), () -> wait.complete(false));
+        CompletableFuture<Void> unused = wait.thenAccept(activated -> {
+            cancelTimer.run();
+            synchronized (this) {
+                waits.remove(wait);
+            }
+            if (activated) {
+                completion.success(true);
+            } else {
+                completion.failure(
+                        new UnavailableException(Objects.requireNonNullElse(refusal, problem(feature.version()))));
+            }
+        });
     }
 
     /** Runs {@code start} once the feature is active, or fails {@code completion}. */
@@ -78,24 +110,23 @@ final class VersionGate {
         if (isActive(feature)) {
             start.run();
         } else {
-            roomsOf(feature).limited
+            Objects.requireNonNull(rooms.get(feature.version()))
                     .enter(deadlineNanos - graceEndNanos < 0 ? deadlineNanos : graceEndNanos, completion, start);
         }
     }
 
-    private Rooms roomsOf(ClusterFeature feature) {
-        return Objects.requireNonNull(rooms.get(feature.version()));
+    void expire(long nowNanos) {
+        rooms.forEach((version, room) -> room.expire(nowNanos, () -> problem(version)));
     }
 
-    void expire(long nowNanos) {
-        rooms.forEach((version, both) -> both.forEach(room -> room.expire(
-                nowNanos,
-                () -> "cannot run this operation yet because the operation needs all nodes on "
-                        + ClusterVersion.describe(version) + "; upgrade every node, start any nodes that are"
-                        + " down, and resume the upgrade if it is on hold")));
+    private static String problem(int version) {
+        return "cannot run this operation yet because the operation needs all nodes on "
+                + ClusterVersion.describe(version) + "; upgrade every node, start any nodes that are"
+                + " down, and resume the upgrade if it is on hold";
     }
 
     void close(String reason) {
-        rooms.values().forEach(both -> both.forEach(room -> room.close(reason)));
+        refusal = reason;
+        rooms.values().forEach(room -> room.close(reason));
     }
 }

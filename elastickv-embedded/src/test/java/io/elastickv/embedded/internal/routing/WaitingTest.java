@@ -102,10 +102,10 @@ class WaitingTest {
         assertThat(queues).isCompleted();
         assertThat(eviction).isNotDone();
 
-        node.router.expireWaiting(System.nanoTime() + TimeUnit.HOURS.toNanos(1), () -> "");
-        assertThatThrownBy(() -> eviction.getNow(false))
+        node.router.shutDown("the node is closed");
+        assertThatThrownBy(() -> eviction.get(10, TimeUnit.SECONDS))
                 .hasCauseInstanceOf(UnavailableException.class)
-                .hasMessageContaining("cluster version 4");
+                .hasMessageContaining("the node is closed");
     }
 
     @Test
