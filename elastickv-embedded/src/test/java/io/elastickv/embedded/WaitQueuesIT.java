@@ -7,7 +7,6 @@ import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeySlot;
-import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.SlotBatch;
 import io.elastickv.embedded.internal.command.Command;
@@ -25,12 +24,17 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests how requests wait at the leader for the keys of transactions. */
 final class WaitQueuesIT extends ServicesFixture {
+    /** Half of the time that the leader's last answer has for reaching the caller before the deadline. */
+    private static final Duration STALL = Duration.ofMillis(125);
+
+    private static final int MAX_RUNS = 5;
 
     /**
      * A transaction that has prepared a write of 100 to a key, and that commits when {@code close} is called.
@@ -73,8 +77,10 @@ final class WaitQueuesIT extends ServicesFixture {
 
     @Test
     void blockedWritesAreAppliedInArrivalOrderAfterSeveralAttempts() {
-        Bytes key = b("order");
-        long term = termOf(key);
+        checkUndisturbed("order", this::assertArrivalOrder);
+    }
+
+    private void assertArrivalOrder(Bytes key) {
         List<CompletableFuture<Long>> increments = new ArrayList<>();
         try (Prepared unused = new Prepared(key)) {
             for (ElastickvNode through : allNodes()) {
@@ -84,13 +90,47 @@ final class WaitQueuesIT extends ServicesFixture {
             long retries = client.callMetrics().retries();
             await().atMost(PATIENCE).until(() -> client.callMetrics().retries() >= retries + 2);
         }
-        List<Long> results = increments.stream().map(CompletableFuture::join).toList();
-        assertThat(results).containsExactlyInAnyOrder(101L, 102L, 103L, 104L);
-        // The wait queue exists only in the leader's memory, so the order of the waiting requests is guaranteed only
-        // within one Raft term.
-        if (termOf(key) == term) {
-            assertThat(results).isSorted();
+        assertThat(increments).extracting(CompletableFuture::join).containsExactly(101L, 102L, 103L, 104L);
+    }
+
+    /**
+     * Runs a check that holds only while the key's shard keeps its leader and answers promptly. An election discards
+     * the wait queue, and a stall can cost a request its place or its last answer. A failed check is repeated with a
+     * new key only if one of these causes was observed. The test never passes without a successful check.
+     */
+    private void checkUndisturbed(String name, Consumer<Bytes> check) {
+        for (int run = 1; ; run++) {
+            Bytes key = b("{" + name + "}" + run);
+            long term = termOf(key);
+            AtomicBoolean running = new AtomicBoolean(true);
+            CompletableFuture<Boolean> stalled = inThread(() -> readsStall(b("{" + name + "}probe"), running));
+            try {
+                check.accept(key);
+                return;
+            } catch (AssertionError failure) {
+                running.set(false);
+                boolean disturbed = stalled.join() || termOf(key) != term;
+                if (!disturbed || run == MAX_RUNS) {
+                    throw failure;
+                }
+            } finally {
+                running.set(false);
+            }
         }
+    }
+
+    /** Reads an unlocked key through all nodes while {@code running} is set, and returns whether the reads stalled. */
+    private boolean readsStall(Bytes key, AtomicBoolean running) {
+        long previousNanos = System.nanoTime();
+        while (running.get()) {
+            allNodes().forEach(through -> assertThat(through.store().get(key)).isEmpty());
+            long nowNanos = System.nanoTime();
+            if (nowNanos - previousNanos > STALL.toNanos()) {
+                return true;
+            }
+            previousNanos = nowNanos;
+        }
+        return false;
     }
 
     /** Returns the highest term of the key's shard that any member knows. */
@@ -104,25 +144,20 @@ final class WaitQueuesIT extends ServicesFixture {
 
     @Test
     void aWriteThatTimesOutWhileWaitingIsNotAppliedAndLeavesNothingInTheLog() {
-        Bytes key = b("timeout");
+        checkUndisturbed("timeout", this::assertTimedOutWritesAreNotApplied);
+    }
+
+    private void assertTimedOutWritesAreNotApplied(Bytes key) {
         Bytes value = Bytes.copyOf(new byte[1 << 20]);
         long logBytes = node.metrics().logBytes();
         try (Prepared unused = new Prepared(key)) {
-            // A blocked write should fail with "locked by a transaction". The leader sends that error only 250 ms
-            // before the write's deadline, so a stall of the machine can cause an unknown outcome instead. Each of the
-            // two nodes therefore sends two writes, with timeouts of 2 s and 4 s, so that one stall cannot affect both.
-            // At least one write per node must get the expected error.
-            Stream.of(client, cluster.node(cluster.awaitLeaderOf(key)))
-                    .map(through -> Stream.of(Duration.ofSeconds(2), Duration.ofSeconds(4))
-                            .map(timeout ->
-                                    through.store().withTimeout(timeout).async().put(key, value))
-                            .toList())
-                    .toList()
-                    .forEach(puts -> assertThat(puts.stream().map(Failures::of).toList())
-                            .hasOnlyElementsOfTypes(UnavailableException.class, OutcomeUnknownException.class)
-                            .anySatisfy(failure -> assertThat(failure)
-                                    .isInstanceOf(UnavailableException.class)
-                                    .hasMessageContaining("locked by a transaction")));
+            List<CompletableFuture<Long>> puts = Stream.of(client, cluster.node(cluster.awaitLeaderOf(key)))
+                    .map(through -> through.store().withTimeout(Duration.ofMillis(1_500)))
+                    .map(store -> store.async().put(key, value))
+                    .toList();
+            assertThat(puts).allSatisfy(put -> assertThat(Failures.of(put))
+                    .isInstanceOf(UnavailableException.class)
+                    .hasMessageContaining("locked by a transaction"));
         }
         assertThat(client.store().increment(key, 1)).isEqualTo(101);
         assertThat(node.metrics().logBytes() - logBytes).isLessThan(value.length());

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.elastickv.embedded.Durability;
+import io.elastickv.embedded.StorageEngine;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -102,10 +104,13 @@ class DemoOptionsTest {
                 .hasMessageContaining(message);
     }
 
-    @Test
-    void choicesAreWrittenAsPeopleDo() {
-        options("--storage", "off-heap", "--durability", "memory");
-        options("--storage", "HEAP", "--durability", "Fsync");
+    @ParameterizedTest
+    @CsvSource({"off-heap,memory,OFF_HEAP,MEMORY", "HEAP,Fsync,HEAP,FSYNC"})
+    void choicesAreWrittenAsPeopleDo(
+            String storage, String durability, StorageEngine expectedStorage, Durability expectedDurability) {
+        assertThat(options("--storage", storage, "--durability", durability).builder(7801))
+                .extracting("storage", "durability")
+                .containsExactly(expectedStorage, expectedDurability);
     }
 
     @Test

@@ -147,18 +147,19 @@ final class SplitIT {
                 awaitCheckpointAfter(load, node, 0);
             }
             Map<String, AtomicLong> counts = load.stop();
+            EmbeddedNode survivor = node(cluster, (away + 1) % 3);
+            survivor.hosts().keySet().forEach(cluster::keepLeader);
+            long termsBefore = sumOfTerms(survivor);
             cluster.restart(away);
             awaitSafe(cluster, 0, 1);
             assertCounts(cluster, counts);
-            // Expect at least two snapshots, one for each shard. The catalog group may need a third snapshot. A leader
-            // change can also cause an extra snapshot: the log limit is small, so the new leader may discard entries
-            // that the node still needs.
-            Awaitility.await()
+            long installed = Awaitility.await("a snapshot of each shard")
                     .atMost(SplitCluster.PATIENCE)
-                    .pollDelay(Duration.ZERO)
-                    .untilAsserted(() -> assertThat(
-                                    node(cluster, away).checkpointCounts().installed())
-                            .isGreaterThanOrEqualTo(2));
+                    .until(() -> node(cluster, away).checkpointCounts().installed(), count -> count >= 2);
+            // Each shard needs one snapshot, and the catalog may need one. Only an election justifies another snapshot,
+            // because the new leader may discard the entries that follow its predecessor's snapshot.
+            long elections = sumOfTerms(survivor) - termsBefore;
+            assertThat(installed).as("snapshots after %d elections", elections).isBetween(2L, 3 + elections);
             for (int i = 0; i < 3; i++) {
                 cluster.crash(i);
             }
@@ -168,6 +169,12 @@ final class SplitIT {
             awaitSafe(cluster, 0, 1);
             assertCounts(cluster, counts);
         }
+    }
+
+    private static long sumOfTerms(EmbeddedNode node) {
+        return node.hosts().values().stream()
+                .mapToLong(host -> host.group().status().term())
+                .sum();
     }
 
     /**

@@ -88,7 +88,9 @@ final class WaitTermsTest {
             attempt.respond(RouterProtocol.waiting(WaitTerms.NO_TICKET));
             node.manual.advance(Duration.ofSeconds(2));
             assertThat(node.sent).isEmpty();
-            assertThat(told.failure()).isInstanceOf(UnavailableException.class);
+            assertThat(told.failure())
+                    .isInstanceOf(UnavailableException.class)
+                    .hasMessageContaining("locked by a transaction");
         }
     }
 
