@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -40,7 +41,13 @@ final class DescriptorShortageIT {
     private final Map<Bytes, Long> acknowledgedVersions = new HashMap<>();
     private int writes;
 
+    @BeforeEach
+    void assumePrlimit() {
+        ExternalPrograms.assumeInstalled("prlimit");
+    }
+
     @Test
+    @BuiltInEngineOnly("needs a leader that serves reads while its log waits for a descriptor")
     void aSingleNodeRefusesWritesAndThenRecovers() throws Exception {
         try (ProcessCluster cluster = new ProcessCluster(directory, "192m", SETTINGS, 1)) {
             KeyValueStore store = cluster.client().store().withTimeout(PATIENCE);
@@ -85,6 +92,7 @@ final class DescriptorShortageIT {
     }
 
     @Test
+    @BuiltInEngineOnly("needs a split")
     void theMemoryLimitHoldsWhileASplitWaitsForADescriptor() throws Exception {
         Map<String, String> settings = Map.of("shards", "4", "memoryLimit", "" + (88L << 20), "loadClasses", "true");
         try (ProcessCluster cluster = new ProcessCluster(directory, "256m", settings, 1)) {

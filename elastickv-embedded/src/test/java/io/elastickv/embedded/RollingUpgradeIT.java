@@ -39,6 +39,7 @@ final class RollingUpgradeIT {
 
     @Test
     void nodesAreUpdatedAndTakenBackUnderLoadUntilTheVersionIsActivated() throws Exception {
+        ExternalPrograms.assumeInstalled("git");
         String next = buildNextVersion().toString();
         try (ProcessCluster cluster = new ProcessCluster(directory, "128m", settings)) {
             ClusterAdmin admin = cluster.client().admin();

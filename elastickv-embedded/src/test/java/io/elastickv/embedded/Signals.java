@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Assumptions;
 
-/** Pauses and resumes processes with signals. */
+/** Pauses and resumes processes with signals. Skips the test on a machine where that is not possible. */
 public final class Signals {
 
     private static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -23,6 +24,8 @@ public final class Signals {
      * is asynchronous, so the process could otherwise still answer a request.
      */
     public static void pause(Process process) {
+        ExternalPrograms.assumeInstalled("kill");
+        Assumptions.assumeTrue(Files.isDirectory(Path.of("/proc/self/task")), "needs the /proc file system of Linux");
         send("-STOP", process);
         Awaitility.await("process " + process.pid() + " stands still")
                 .atMost(PATIENCE)

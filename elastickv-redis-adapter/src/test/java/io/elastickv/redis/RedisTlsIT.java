@@ -292,7 +292,7 @@ class RedisTlsIT {
 
     @Test
     void redisCliIsServedOrToldWhyNot() throws Exception {
-        assumeTrue(Files.isExecutable(CLI));
+        assumeTrue(Files.isExecutable(CLI), "redis-cli is not installed");
         int port = start(tls().requireClientCertificates(true));
         assertThat(ping(port, "valid", "authority")).isEqualTo("PONG\n");
         assertThat(ping(port, "valid", "stranger")).contains("certificate verify failed");

@@ -49,7 +49,7 @@ class RedisUsersDifferentialIT {
 
     @Test
     void usersAreAllowedAndRefusedTheSameInTheSameWords() throws Exception {
-        assumeTrue(Files.isExecutable(SERVER));
+        assumeTrue(Files.isExecutable(SERVER), "no redis-server installed");
         Map<String, String> users = new TreeMap<>(Map.of(
                 "default",
                 "~* &* +@all",

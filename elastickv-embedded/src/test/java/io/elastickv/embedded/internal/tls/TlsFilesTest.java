@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.elastickv.embedded.ExternalPrograms;
 import io.elastickv.embedded.Tls;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -47,6 +48,7 @@ final class TlsFilesTest {
     }
 
     private void openssl(String arguments) throws Exception {
+        ExternalPrograms.assumeInstalled("openssl");
         Process process = new ProcessBuilder(("openssl " + arguments).split(" "))
                 .directory(directory.toFile())
                 .redirectErrorStream(true)

@@ -1,6 +1,7 @@
 package io.elastickv.samples.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,6 +45,7 @@ class KubernetesManualTest {
     @CsvSource({"nothing,3,0", "rollout status deployment/app-1,2,1", "apply,1,1", "wait,1,1"})
     void theDeploymentLoopStopsAtTheFirstFailure(String failing, int applied, int exitCode, @TempDir Path directory)
             throws Exception {
+        assumeTrue(Files.isExecutable(Path.of("/bin/bash")), "bash is not installed");
         String loop = Pattern.compile("(?s)```sh\n(.*?)```")
                 .matcher(Files.readString(MANUAL))
                 .results()
