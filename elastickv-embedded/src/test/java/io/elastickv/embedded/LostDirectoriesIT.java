@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * existing key as absent.
  */
 @Tag("slow")
-@Tag("extended")
+@Tag("ci")
 final class LostDirectoriesIT {
 
     private static final int NODES = 3;
@@ -101,6 +101,7 @@ final class LostDirectoriesIT {
 
     /** The operator created the new cluster on purpose, but forgot to stop one node of the old cluster. */
     @Test
+    @Tag("extended")
     void aForgottenNodeThatServesNobodyEndsNoNewCluster() {
         try (LocalCluster cluster = LocalCluster.builder().shards(2).startAndAwaitReady()) {
             Elastickv forgotten = Elastickv.builder()
@@ -137,6 +138,7 @@ final class LostDirectoriesIT {
      * tell the founding nodes that the cluster already exists. This must work even if the founding nodes start first.
      */
     @Test
+    @Tag("extended")
     void allThatFormedTheClusterComeBackWithoutTheirDirectories() {
         List<Integer> ports = FreePorts.choose(5);
         List<String> seeds = List.of("127.0.0.1:" + ports.get(0), "127.0.0.1:" + ports.get(1));
@@ -174,10 +176,14 @@ final class LostDirectoriesIT {
             }
             for (int i = 0; i < 2; i++) {
                 ElastickvNode founder = nodes.get(i);
+                // The advice depends on who notifies the founder first: an original member or the other founder.
                 Awaitility.await()
                         .atMost(PATIENCE)
                         .untilAsserted(() -> assertThatThrownBy(() -> founder.awaitReady(Duration.ofMillis(100)))
-                                .hasMessageContaining("Restart this node to rejoin the original cluster"));
+                                .message()
+                                .containsAnyOf(
+                                        "Restart this node to rejoin the original cluster",
+                                        "Start this node again, and it joins the existing cluster"));
                 founder.close();
                 nodes.set(i, builders.get(i).start());
             }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * keep leftover data, no acknowledged write may be lost, and the clients' history must be linearizable.
  * {@code DriverFailoverTest} covers more such crashes without separate processes.
  */
-@Tag("extended")
+@Tag("ci")
 final class OperationCrashIT {
 
     private static final int SIZE = 5;

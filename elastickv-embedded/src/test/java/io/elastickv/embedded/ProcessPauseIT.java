@@ -13,14 +13,12 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests processes that are paused with SIGSTOP and resumed with SIGCONT. This simulates a long garbage collection, a
  * virtual machine migration or a sleeping laptop. The paused member is unaware of the pause.
  */
-@Tag("extended")
+@Tag("ci")
 final class ProcessPauseIT {
 
     private static final Map<String, String> SETTINGS = Map.of("electionMillis", "600");
@@ -29,13 +27,19 @@ final class ProcessPauseIT {
         LockSupport.parkNanos(millis * 1_000_000);
     }
 
-    /**
-     * If {@code leases} is true, the leader holds a leader lease at the moment of the pause. After resuming, the leader
-     * can tell only from its own clock that the lease has expired.
-     */
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aPausedLeaderIsReplacedAndAnswersNothingStaleWhenItGoesOn(boolean leases, @TempDir Path directory) {
+    @Test
+    void aPausedLeaderIsReplacedAndAnswersNothingStaleWhenItGoesOn(@TempDir Path directory) {
+        pauseLeaders(false, directory);
+    }
+
+    /** After resuming, the leader can tell only from its own clock that its leader lease has expired. */
+    @Test
+    @BuiltInEngineOnly("needs leader leases")
+    void aPausedLeaderDoesNotTrustItsExpiredLease(@TempDir Path directory) {
+        pauseLeaders(true, directory);
+    }
+
+    private static void pauseLeaders(boolean leases, Path directory) {
         long seed = System.nanoTime();
         Map<String, String> settings = new HashMap<>(SETTINGS);
         settings.put("leases", "" + leases);
@@ -79,6 +83,7 @@ final class ProcessPauseIT {
      * when the paused member resumes.
      */
     @Test
+    @Tag("extended")
     void aPauseAndAKillTogetherOnlyDelay(@TempDir Path directory) {
         long seed = System.nanoTime();
         try (ProcessCluster cluster = new ProcessCluster(directory, "192m", SETTINGS);

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("slow")
 @Timeout(180)
-@Tag("extended")
+@Tag("ci")
 class SmallHeapIT {
 
     private static final int VALUES = 60;
@@ -42,11 +42,13 @@ class SmallHeapIT {
     private Path directory;
 
     @Test
+    @Tag("extended")
     void aBurstOfAClientHurtsNoMemberWithASmallHeap() {
         burstOfAClient("256m");
     }
 
     @Test
+    @Tag("extended")
     void aBurstOfAClientHurtsNoMemberWithATinyHeap() {
         burstOfAClient("128m");
     }
@@ -66,6 +68,7 @@ class SmallHeapIT {
     }
 
     @Test
+    @Tag("extended")
     void aSingleNodeOutlivesABurstToo() {
         try (ProcessCluster cluster = new ProcessCluster(directory, "256m", SETTINGS, 1)) {
             burstOfMembers(cluster);
@@ -74,6 +77,7 @@ class SmallHeapIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"HEAP", "OFF_HEAP"})
+    @Tag("extended")
     void aNodeThatIsFullRefusesWritesUntilKeysAreDeleted(String storage) {
         long limit = 320L << 20;
         Bytes value = Bytes.copyOf(new byte[100_000]);

@@ -33,7 +33,7 @@ final class SnapshotMemoryIT {
     }
 
     @Test
-    @Tag("extended")
+    @Tag("ci")
     @BuiltInEngineOnly("needs several shards")
     void severalShardsCatchUpAtOnceWithinTheMemoryLimit() {
         catchUp(3);

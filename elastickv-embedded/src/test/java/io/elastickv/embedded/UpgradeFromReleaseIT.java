@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Upgrades three processes from the second release directly to this version. */
-@Tag("extended")
+@Tag("ci")
 @Timeout(480)
 final class UpgradeFromReleaseIT {
     private static final Duration PATIENCE = ReleaseUpgrade.PATIENCE;

@@ -75,7 +75,7 @@ final class LostFilesIT {
     }
 
     @Test
-    @Tag("extended")
+    @Tag("ci")
     void anEmptyMemberDoesNotHelpAnOutdatedMemberToLoseAWrite() {
         try (LocalCluster cluster = JGroupsTestEngine.cluster().startAndAwaitReady()) {
             cluster.store(0).put(KEY, value("old"));

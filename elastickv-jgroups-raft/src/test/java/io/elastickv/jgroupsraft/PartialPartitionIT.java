@@ -62,7 +62,7 @@ final class PartialPartitionIT {
     }
 
     @Test
-    @Tag("extended")
+    @Tag("ci")
     void theMajorityServesAfterTheCoordinatorHasExcludedTheLeader() {
         List<Integer> view = view();
         cutLeaderFrom(view.get(2), view.get(0));

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("simulation")
 @Tag("slow")
 @Quiet
-@Tag("extended")
+@Tag("ci")
 class PlantedBugsTest {
 
     private static final int SEEDS = Integer.getInteger("sim.bug.seeds", 1_000);
@@ -26,11 +26,12 @@ class PlantedBugsTest {
     private static final Map<PlantedBug, Integer> SHOWN_BY = Map.of(
             PlantedBug.READS_WITHOUT_A_ROUND, 16,
             PlantedBug.READS_BEFORE_THE_NOOP, 31,
-            PlantedBug.THE_LOG_IS_READ_BEFORE_IT_IS_WRITTEN, 43,
-            PlantedBug.WIPED_NODES_COME_BACK_AS_THEMSELVES, 27,
-            PlantedBug.SESSIONS_ARE_NOT_HANDED_OVER, 16,
-            PlantedBug.DRIVERS_ARE_NOT_FENCED, 98,
-            PlantedBug.TIME_STAYS_BEHIND_IN_A_MERGE, 177);
+            PlantedBug.THE_LOG_IS_READ_BEFORE_IT_IS_WRITTEN, 132,
+            PlantedBug.CHECKPOINTS_WITHOUT_COPY_ON_WRITE, 96,
+            PlantedBug.WIPED_NODES_COME_BACK_AS_THEMSELVES, 243,
+            PlantedBug.SESSIONS_ARE_NOT_HANDED_OVER, 87,
+            PlantedBug.DRIVERS_ARE_NOT_FENCED, 11,
+            PlantedBug.TIME_STAYS_BEHIND_IN_A_MERGE, 10);
 
     @ParameterizedTest
     @EnumSource

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs two nodes in one JVM with a small heap. Each node stores four times as much data as fits in that heap. */
-@Tag("extended")
+@Tag("ci")
 public class SmallHeapTest {
 
     private static final int HEAP_MIB = 96;

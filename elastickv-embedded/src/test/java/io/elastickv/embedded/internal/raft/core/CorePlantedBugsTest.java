@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Tag("simulation")
 @Tag("slow")
-@Tag("extended")
+@Tag("ci")
 class CorePlantedBugsTest {
 
     private static final int SEEDS = Integer.getInteger("sim.bug.seeds", 4_000);
@@ -27,8 +27,8 @@ class CorePlantedBugsTest {
      * not show, the test searches all seeds.
      */
     private static final Map<Broken, Integer> SHOWN_BY = Map.of(
-            Broken.OLD_TERMS_COMMITTED_BY_COUNTING, 67,
-            Broken.FOLLOWERS_CONFIRM_WITHOUT_A_MAJORITY, 966,
+            Broken.OLD_TERMS_COMMITTED_BY_COUNTING, 326,
+            Broken.FOLLOWERS_CONFIRM_WITHOUT_A_MAJORITY, 3844,
             Broken.ROUNDS_CONFIRMED_BY_EARLIER_ACKS, 803,
             Broken.VOTES_SENT_BEFORE_THEY_ARE_DURABLE, 517,
             Broken.SUFFIX_KEPT_AFTER_A_SNAPSHOT_THAT_DOES_NOT_MATCH, 109,
