@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
 import io.elastickv.embedded.internal.node.control.MemoryReservations;
+import io.elastickv.embedded.internal.node.directory.DataDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeDisk;
 import io.elastickv.embedded.internal.node.replica.LeaderTracker;
@@ -206,6 +207,11 @@ public final class NodeStorage implements AutoCloseable {
         threads.everyUnlessIdle(
                 NodeCheckpoints.POLL_MILLIS, new StorageUpkeep(this::states, threads.upkeep(), System::nanoTime)::poll);
         threads.everyUnlessIdle(REPAIR_MILLIS, replicas::reopenFailed);
+        keepLocked(directory, threads, lost);
+    }
+
+    /** Renews the lock of a data directory regularly. {@code lost} receives the reason if the node loses the lock. */
+    public static void keepLocked(DataDirectory directory, NodeThreads threads, Consumer<String> lost) {
         threads.every(LOCK_RENEWAL_MILLIS, () -> {
             String why = directory.renewLock();
             if (why != null) {

@@ -1,11 +1,11 @@
 package io.elastickv.jgroupsraft.internal.channel;
 
+import io.elastickv.embedded.internal.engine.BatchingRpc;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
 import io.elastickv.embedded.internal.transport.EncodedMessage;
 import io.elastickv.embedded.internal.transport.PendingCalls;
 import io.elastickv.embedded.internal.transport.Responder;
-import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import io.elastickv.embedded.internal.transport.RpcHandler;
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Handlers and callbacks run on network threads. This class is thread-safe, and its public methods do not block.
  */
-public final class ChannelRpc implements Rpc {
+public final class ChannelRpc implements BatchingRpc {
     private static final Logger LOG = LoggerFactory.getLogger(ChannelRpc.class);
     private static final int MAX_MESSAGE_BYTES = ChannelConfig.DEFAULT_MAX_MESSAGE_BYTES;
     private static final long TIMEOUT_CHECK_MILLIS = 10;
@@ -81,15 +81,12 @@ public final class ChannelRpc implements Rpc {
         return !closed && (peer.equals(node) || (link != null && link.unansweredNanos(nanos()) < SILENCE_NANOS));
     }
 
-    /**
-     * Switches the calling thread to batched sending. From now on, the requests and replies that this thread sends may
-     * be held back until the thread calls {@link #flush}. Only one thread can use this mode.
-     */
+    @Override
     public void batchSendsOfThisThread() {
         batchingThread = Thread.currentThread();
     }
 
-    /** Starts sending all queued requests and replies. */
+    @Override
     public void flush() {
         for (PeerLink link : links.links()) {
             link.flush();

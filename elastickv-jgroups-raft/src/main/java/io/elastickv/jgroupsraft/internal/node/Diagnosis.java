@@ -1,8 +1,9 @@
 package io.elastickv.jgroupsraft.internal.node;
 
+import io.elastickv.embedded.internal.engine.ConsensusEngine;
+import io.elastickv.embedded.internal.engine.Members;
+import io.elastickv.embedded.internal.engine.RaftStatus;
 import io.elastickv.jgroupsraft.internal.channel.RaftChannel;
-import io.elastickv.jgroupsraft.internal.protocol.Members;
-import io.elastickv.jgroupsraft.internal.protocol.RaftStatus;
 import io.elastickv.jgroupsraft.internal.protocol.SafeRaft;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +14,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Explains why the cluster has not formed or has no leader, as far as this node can tell. Thread-safe. */
-final class Diagnosis {
+final class Diagnosis implements ConsensusEngine.Problems {
 
     private final String self;
     private final EngineSettings settings;
@@ -39,8 +40,8 @@ final class Diagnosis {
         this.raft = raft;
     }
 
-    /** Describes why this node has not entered a cluster. */
-    String startup() {
+    @Override
+    public String startup() {
         if (raft == null) {
             return withNetworkProblems("no node of a running cluster is in the JGroups view; check the seeds, and that"
                     + " the cluster uses the jgroups-raft engine with the cluster name \""
@@ -90,16 +91,14 @@ final class Diagnosis {
                 .toList();
     }
 
-    /** Returns an explanation of why this node knows no leader, or null if a leader is known. */
-    @Nullable
-    String missingLeader() {
+    @Override
+    public @Nullable String missingLeader() {
         String majority = missingMajority();
         return majority != null || raft == null ? majority : raft.electionProblem();
     }
 
-    /** Describes why the group cannot have a leader, or returns null if this node knows no such reason. */
-    @Nullable
-    String missingMajority() {
+    @Override
+    public @Nullable String missingMajority() {
         RaftStatus status = group.get();
         Members members = status.members();
         if (status.leader() != null || members.clusterId() == 0) {

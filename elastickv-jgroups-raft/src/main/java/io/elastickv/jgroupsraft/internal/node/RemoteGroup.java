@@ -1,9 +1,9 @@
 package io.elastickv.jgroupsraft.internal.node;
 
-import io.elastickv.embedded.internal.raft.GroupListener;
+import io.elastickv.embedded.internal.engine.EngineHost;
+import io.elastickv.embedded.internal.engine.Members;
+import io.elastickv.embedded.internal.engine.RaftStatus;
 import io.elastickv.embedded.internal.raft.core.Configuration;
-import io.elastickv.jgroupsraft.internal.protocol.Members;
-import io.elastickv.jgroupsraft.internal.protocol.RaftStatus;
 import io.elastickv.jgroupsraft.internal.protocol.SafeElection;
 import io.elastickv.jgroupsraft.internal.protocol.SafeRaft;
 import java.lang.invoke.MethodHandles;
@@ -19,13 +19,13 @@ import java.util.TreeMap;
 final class RemoteGroup {
 
     private final Roster roster;
-    private final GroupListener listener;
+    private final EngineHost host;
     private volatile RaftStatus status = RaftStatus.INITIAL;
     private long membersVersion = -1;
 
-    RemoteGroup(Roster roster, GroupListener listener) {
+    RemoteGroup(Roster roster, EngineHost host) {
         this.roster = roster;
-        this.listener = listener;
+        this.host = host;
     }
 
     /**
@@ -47,7 +47,7 @@ final class RemoteGroup {
         return status;
     }
 
-    /** Reads the latest statuses, and reports changes to the listener. Must be called on the event loop. */
+    /** Reads the latest statuses, and reports changes to the host. Must be called on the event loop. */
     void update() {
         RaftStatus before = status;
         long clusterId = before.members().clusterId();
@@ -77,10 +77,10 @@ final class RemoteGroup {
         }
         status = new RaftStatus(term, leader, false, false, members);
         if (newer != null) {
-            listener.configurationChanged(GroupRoute.GROUP, newer);
+            host.membersChanged(newer);
         }
         if (term != before.term() || !Objects.equals(leader, before.leader())) {
-            listener.leaderChanged(GroupRoute.GROUP, term, leader);
+            host.leaderChanged(term, leader);
         }
     }
 }

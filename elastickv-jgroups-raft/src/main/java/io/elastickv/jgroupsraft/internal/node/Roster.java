@@ -3,15 +3,14 @@ package io.elastickv.jgroupsraft.internal.node;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.NodeInfo;
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.node.base.EventDispatcher;
-import io.elastickv.embedded.internal.node.base.MajorityClock;
+import io.elastickv.embedded.internal.engine.EngineHost;
+import io.elastickv.embedded.internal.engine.EngineRoster;
+import io.elastickv.embedded.internal.engine.RaftStatus;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.raft.core.Configuration;
-import io.elastickv.embedded.internal.routing.FullNodes;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import io.elastickv.jgroupsraft.internal.channel.RaftChannel;
-import io.elastickv.jgroupsraft.internal.protocol.RaftStatus;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * input for the shared cluster clock, for the list of nodes whose memory is full, and for the node list that
  * applications see. Thread-safe.
  */
-final class Roster {
+final class Roster implements EngineRoster {
 
     private static final Logger LOG = LoggerFactory.getLogger(Roster.class);
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
@@ -51,9 +50,7 @@ final class Roster {
     private final List<String> founders;
     private final RaftChannel channel;
     private final Supplier<RaftStatus> raft;
-    private final MajorityClock clock;
-    private final EventDispatcher events;
-    private final FullNodes fullNodes;
+    private final EngineHost host;
     private final Map<String, String> attributes = new ConcurrentHashMap<>();
     private final AtomicLong sequence = new AtomicLong();
     private final Map<String, Received> statuses = new ConcurrentHashMap<>();
@@ -71,18 +68,14 @@ final class Roster {
             List<String> founders,
             RaftChannel channel,
             Supplier<RaftStatus> raft,
-            MajorityClock clock,
-            EventDispatcher events,
-            FullNodes fullNodes) {
+            EngineHost host) {
         this.config = config;
         this.self = config.name();
         this.founders = founders;
         this.members = Configuration.of(config.storageless() ? List.of() : founders);
         this.channel = channel;
         this.raft = raft;
-        this.clock = clock;
-        this.events = events;
-        this.fullNodes = fullNodes;
+        this.host = host;
         channel.rpc().register(RpcMethods.NODE_STATUS, (from, payload, responder) -> {
             PeerStatus status = PeerStatus.decode(payload);
             // Answer with this node's status only once per peer: for the first message after the peer has entered the
@@ -94,8 +87,8 @@ final class Roster {
         });
     }
 
-    /** Returns the live map of the attributes that this node sends with its status. */
-    Map<String, String> attributes() {
+    @Override
+    public Map<String, String> attributes() {
         return attributes;
     }
 
@@ -117,12 +110,12 @@ final class Roster {
                 config.placement().zone(),
                 attributes,
                 config.consensus().maxVersion(),
-                clock.ownMillis(),
-                fullNodes.contains(self));
+                host.ownClockMillis(),
+                host.isFull());
     }
 
-    /** Sends this node's status to all nodes in the view. */
-    void broadcast() {
+    @Override
+    public void broadcast() {
         byte[] status = own().encode();
         for (String peer : view) {
             channel.rpc().call(peer, RpcMethods.NODE_STATUS, status, TIMEOUT_NANOS, new RpcCallback() {
@@ -153,14 +146,9 @@ final class Roster {
         }
 
         statuses.put(from, new Received(status, now));
-        fullNodes.set(from, status.full());
-        if (members.isVoter(from)) {
-            clock.recordTime(from, status.clockMillis());
-        } else {
-            clock.lost(from);
-        }
+        host.peerReported(from, members.isVoter(from), status.clockMillis(), status.full());
         if (before == null) {
-            events.fire(new ClusterEvent.NodeReachable(from));
+            host.fire(new ClusterEvent.NodeReachable(from));
         }
         changed.run();
         return before == null;
@@ -183,31 +171,27 @@ final class Roster {
         for (String node : left) {
             boolean wasUp = isUp(node);
             statuses.remove(node);
-            clock.lost(node);
-            fullNodes.set(node, false);
+            host.peerLost(node);
             if (members.isVoter(node)) {
                 LOG.info("node {}: node {} is not reachable", self, node);
             } else {
                 addresses.remove(node);
             }
             if (wasUp) {
-                events.fire(new ClusterEvent.NodeUnreachable(node));
+                host.fire(new ClusterEvent.NodeUnreachable(node));
             }
         }
         changed.run();
     }
 
-    /** Records the committed members. */
-    synchronized void membersChanged(Configuration committed) {
+    @Override
+    public synchronized void membersChanged(Configuration committed) {
         members = committed;
         addresses.keySet().removeIf(node -> !view.contains(node) && !committed.isVoter(node));
     }
 
-    /**
-     * Returns the members according to the latest committed member change. Until the cluster has formed, returns the
-     * founding members instead.
-     */
-    List<String> members() {
+    @Override
+    public List<String> members() {
         return members.voters();
     }
 
@@ -223,30 +207,30 @@ final class Roster {
         return latest == null ? null : latest.status;
     }
 
-    /** Returns whether the node is this node, or is in the view and has sent its status. */
-    boolean isUp(String node) {
+    @Override
+    public boolean isUp(String node) {
         return node.equals(self) || statuses.containsKey(node);
     }
 
-    /** Returns whether a node in the view has reported that it stores no data. */
-    boolean isStorageless(String node) {
+    @Override
+    public boolean isStorageless(String node) {
         PeerStatus status = status(node);
         return status != null && status.storageless();
     }
 
-    /** Returns a node's address as {@code host:port}, or an empty string if the node has not been seen. */
-    String address(String node) {
+    @Override
+    public String address(String node) {
         String current = channel.addressOf(node);
         return current != null ? current : addresses.getOrDefault(node, "");
     }
 
-    /** Returns this node and the nodes for which {@link #isUp} is true. */
-    List<String> up() {
+    @Override
+    public List<String> up() {
         return Stream.concat(Stream.of(self), view.stream().filter(this::isUp)).toList();
     }
 
-    /** Returns the members and the other connected nodes, ordered by name. */
-    List<NodeInfo> nodes() {
+    @Override
+    public List<NodeInfo> nodes() {
         List<String> voters = members();
         Set<String> names = new TreeSet<>(voters);
         names.addAll(up());
@@ -268,12 +252,17 @@ final class Roster {
                         : learner ? NodeInfo.Lifecycle.JOINING : NodeInfo.Lifecycle.STORAGELESS);
     }
 
-    /** Returns the highest cluster version that each connected node supports. */
-    Map<String, Integer> versions() {
+    @Override
+    public Map<String, Integer> versions() {
         Map<String, Integer> versions = new TreeMap<>();
         versions.put(self, config.consensus().maxVersion());
         statuses.forEach((node, latest) -> versions.put(node, latest.status.version()));
 
         return versions;
+    }
+
+    @Override
+    public String explainSilence(String node) {
+        return "node " + node + " is not running, or is not in the leader's JGroups view; start the node first";
     }
 }

@@ -1,4 +1,4 @@
-/** The node of the jgroups-raft engine: its wiring and life cycle, the founding of the cluster, and administration. */
+/** Implements the seam to the node with JGroups: the settings, the list of nodes and the founding of the cluster. */
 @NullMarked
 package io.elastickv.jgroupsraft.internal.node;
 

@@ -1,5 +1,7 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
+import io.elastickv.embedded.internal.engine.Identity;
+import io.elastickv.embedded.internal.engine.Members;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Elected;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Vote;
 import java.util.Collection;

@@ -1,5 +1,11 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
+import io.elastickv.embedded.internal.engine.Identity;
+import io.elastickv.embedded.internal.engine.Members;
+import io.elastickv.embedded.internal.engine.RaftStatus;
+import io.elastickv.embedded.internal.engine.ReadIndex;
+import io.elastickv.embedded.internal.engine.ReplicatedState;
+import io.elastickv.embedded.internal.engine.SnapshotPoint;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Accepted;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Append;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Elected;

@@ -1,5 +1,7 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
+import io.elastickv.embedded.internal.engine.CommittedEntry;
+import io.elastickv.embedded.internal.engine.ReplicatedState;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,5 +1,6 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
+import io.elastickv.embedded.internal.engine.ReadIndex;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.ReadRequest;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.ReadResponse;
 import java.util.ArrayList;

@@ -1,5 +1,8 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
+import io.elastickv.embedded.internal.engine.FollowerProgress;
+import io.elastickv.embedded.internal.engine.Members;
+import io.elastickv.embedded.internal.engine.RaftStatus;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

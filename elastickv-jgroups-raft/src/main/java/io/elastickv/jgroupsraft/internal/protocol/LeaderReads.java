@@ -1,5 +1,7 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
+import io.elastickv.embedded.internal.engine.Identity;
+import io.elastickv.embedded.internal.engine.ReadIndex;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.ReadRequest;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.ReadResponse;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Received;

@@ -1,5 +1,8 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
+import io.elastickv.embedded.internal.engine.FollowerProgress;
+import io.elastickv.embedded.internal.engine.Identity;
+import io.elastickv.embedded.internal.engine.Members;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Accepted;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Received;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Rejected;

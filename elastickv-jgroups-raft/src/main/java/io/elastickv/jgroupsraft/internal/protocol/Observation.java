@@ -1,5 +1,6 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
+import io.elastickv.embedded.internal.engine.FollowerProgress;
 import java.util.List;
 import java.util.Map;
 import org.jgroups.Address;

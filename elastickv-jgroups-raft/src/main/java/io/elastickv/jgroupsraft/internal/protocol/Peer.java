@@ -1,5 +1,6 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
+import io.elastickv.embedded.internal.engine.Identity;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Accepted;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Append;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Rejected;

@@ -1,5 +1,7 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
+import io.elastickv.embedded.internal.engine.Identity;
+import io.elastickv.embedded.internal.engine.Members;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;

@@ -1,5 +1,10 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
+import io.elastickv.embedded.internal.engine.ConsensusProtocol;
+import io.elastickv.embedded.internal.engine.Identity;
+import io.elastickv.embedded.internal.engine.Members;
+import io.elastickv.embedded.internal.engine.ReadIndex;
+import io.elastickv.embedded.internal.engine.ReplicatedState;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Received;
 import java.time.Duration;
 import java.util.Iterator;
@@ -39,7 +44,7 @@ import org.slf4j.LoggerFactory;
  * Futures complete on the protocol's thread, so their callbacks must not block either.
  */
 @MBean(description = "The RAFT protocol of jgroups-raft, with Elastickv's safety fixes")
-public final class SafeRaft extends GuardedRaft {
+public final class SafeRaft extends GuardedRaft implements ConsensusProtocol {
 
     private static final Logger LOG = LoggerFactory.getLogger(SafeRaft.class);
 
@@ -163,36 +168,22 @@ public final class SafeRaft extends GuardedRaft {
         steps.stop();
     }
 
-    /**
-     * Appends a command if this node is the leader of {@code term}. Commands enter the log in the order of the calls.
-     * The caller must not modify {@code command} afterwards, and must limit the bytes that are in flight.
-     *
-     * <p>The object {@code proposal} identifies the command when its outcome is reported. The {@link ReplicatedState}
-     * receives the object exactly once, in one of three ways:
-     *
-     * <ul>
-     *   <li>in a {@link CommittedEntry}
-     *   <li>through {@link ReplicatedState#notProposed}
-     *   <li>through {@link ReplicatedState#outcomeUnknown}
-     * </ul>
-     */
+    @Override
     public void propose(long term, byte[] command, Object proposal) {
         ReplicatedState replicated = Objects.requireNonNull(state);
         Objects.requireNonNull(command);
         submit(consensus -> consensus.propose(term, command, proposal), () -> replicated.notProposed(proposal));
     }
 
-    /**
-     * Starts a linearizable read on any node. The caller may read once its state has applied the returned index. The
-     * future fails with {@link NotLeaderException} if no leader confirms the read.
-     */
+    /** Starts a linearizable read, which fails with {@link NotLeaderException} if no leader confirms the read. */
+    @Override
     public CompletableFuture<ReadIndex> readIndex() {
         CompletableFuture<ReadIndex> result = new CompletableFuture<>();
         execute(result, consensus -> consensus.read(result));
         return result;
     }
 
-    /** Reports that the state has applied all entries up to {@code index}. */
+    @Override
     public void applied(long index) {
         Consensus consensus = steps.consensus();
         if (consensus != null && consensus.delivery.applied(index)) {
@@ -212,17 +203,16 @@ public final class SafeRaft extends GuardedRaft {
      * Removes the log entries that a durable checkpoint covers. If {@code ignoreFollowers} is true, entries are removed
      * even if followers still need them.
      */
+    @Override
     public void compact(long checkpointIndex, boolean ignoreFollowers) {
         submit(consensus -> consensus.snapshots.compact(checkpointIndex, ignoreFollowers), () -> {});
     }
 
     /**
-     * Hands the leadership to the member {@code target}, or to the most up-to-date member if {@code target} is null.
-     * The future completes when this node knows the new leader.
-     *
-     * <p>If this node is not the leader, the future fails with {@link NotLeaderException}. If the chosen member does
-     * not take over, the future fails with a different {@link IllegalStateException}.
+     * Hands over the leadership. If this node is not the leader, the future fails with {@link NotLeaderException}. If
+     * the chosen member does not take over, the future fails with a different {@link IllegalStateException}.
      */
+    @Override
     public CompletableFuture<Void> transferLeadership(@Nullable String target) {
         CompletableFuture<Void> result = new CompletableFuture<>();
         execute(result, consensus -> {
@@ -234,7 +224,7 @@ public final class SafeRaft extends GuardedRaft {
         return result;
     }
 
-    /** Stops the protocol for good, for example because the state could not apply an entry. */
+    @Override
     public void fail(Throwable cause) {
         execute(() -> steps.fail(cause));
     }
@@ -345,6 +335,11 @@ public final class SafeRaft extends GuardedRaft {
             }
         });
         return result;
+    }
+
+    @Override
+    public boolean isLeaderChange(Throwable failure) {
+        return failure instanceof NotLeaderException || failure instanceof OutcomeUnknownException;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
+import io.elastickv.embedded.internal.engine.Members;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Elected;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Poll;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Received;

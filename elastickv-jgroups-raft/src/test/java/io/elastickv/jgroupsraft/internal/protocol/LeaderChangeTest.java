@@ -4,6 +4,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elastickv.embedded.internal.engine.ReadIndex;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Elected;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.TakeOver;
 import io.elastickv.jgroupsraft.internal.protocol.SteppedGroup.Node;

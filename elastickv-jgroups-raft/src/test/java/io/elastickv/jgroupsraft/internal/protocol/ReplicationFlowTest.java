@@ -3,6 +3,8 @@ package io.elastickv.jgroupsraft.internal.protocol;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.internal.engine.ReadIndex;
+import io.elastickv.embedded.internal.engine.SnapshotPoint;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Append;
 import io.elastickv.jgroupsraft.internal.protocol.SteppedGroup.Directory;
 import io.elastickv.jgroupsraft.internal.protocol.SteppedGroup.Node;

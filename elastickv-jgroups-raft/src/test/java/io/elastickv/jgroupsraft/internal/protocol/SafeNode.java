@@ -3,6 +3,7 @@ package io.elastickv.jgroupsraft.internal.protocol;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.internal.engine.CommittedEntry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;

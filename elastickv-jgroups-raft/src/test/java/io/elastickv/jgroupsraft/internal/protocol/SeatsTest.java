@@ -4,6 +4,9 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elastickv.embedded.internal.engine.FollowerProgress;
+import io.elastickv.embedded.internal.engine.Members;
+import io.elastickv.embedded.internal.engine.SnapshotPoint;
 import io.elastickv.jgroupsraft.internal.protocol.SteppedGroup.Directory;
 import io.elastickv.jgroupsraft.internal.protocol.SteppedGroup.Node;
 import java.util.List;

@@ -1,5 +1,7 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
+import io.elastickv.embedded.internal.engine.CommittedEntry;
+import io.elastickv.embedded.internal.engine.RaftStatus;
 import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Append;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Received;

@@ -1,5 +1,7 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
+import io.elastickv.embedded.internal.engine.Identity;
+import io.elastickv.embedded.internal.engine.Members;
 import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.jgroupsraft.internal.protocol.SimulatedCluster.Node;
 import io.elastickv.jgroupsraft.internal.protocol.SimulationChecker.Rule;

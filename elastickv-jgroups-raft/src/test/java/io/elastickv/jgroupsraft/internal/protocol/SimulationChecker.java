@@ -2,6 +2,8 @@ package io.elastickv.jgroupsraft.internal.protocol;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.elastickv.embedded.internal.engine.CommittedEntry;
+import io.elastickv.embedded.internal.engine.Members;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -2,6 +2,10 @@ package io.elastickv.jgroupsraft.internal.protocol;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.elastickv.embedded.internal.engine.CommittedEntry;
+import io.elastickv.embedded.internal.engine.RaftStatus;
+import io.elastickv.embedded.internal.engine.ReplicatedState;
+import io.elastickv.embedded.internal.engine.SnapshotPoint;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Received;
 import java.io.IOException;
 import java.time.Duration;

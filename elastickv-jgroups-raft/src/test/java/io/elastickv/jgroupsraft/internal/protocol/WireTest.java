@@ -3,6 +3,8 @@ package io.elastickv.jgroupsraft.internal.protocol;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elastickv.embedded.internal.engine.Identity;
+import io.elastickv.embedded.internal.engine.Members;
 import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Received;
 import java.util.Arrays;
 import java.util.HexFormat;

@@ -8,6 +8,7 @@ import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.StorageEngine;
+import io.elastickv.embedded.internal.engine.replica.HostedReplica;
 import io.elastickv.jgroupsraft.JGroupsTestEngine;
 import io.elastickv.jgroupsraft.internal.node.JGroupsRaftNode;
 import java.nio.file.Path;
@@ -65,7 +66,7 @@ class ReplicaClusterTest {
      * Counting checkpoints would not be enough, because a node keeps entries that another node may still need.
      */
     private static void awaitCompaction(List<ElastickvNode> nodes) {
-        List<JGroupsReplica> replicas = nodes.stream()
+        List<HostedReplica> replicas = nodes.stream()
                 .map(node -> ((JGroupsRaftNode) node).shard().replica())
                 .toList();
         long applied = replicas.stream()

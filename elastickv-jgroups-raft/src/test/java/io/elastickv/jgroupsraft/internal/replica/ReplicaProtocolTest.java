@@ -9,10 +9,11 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.embedded.LocalCluster;
+import io.elastickv.embedded.internal.engine.replica.HostedReplica;
+import io.elastickv.embedded.internal.engine.replica.HostedShard;
 import io.elastickv.jgroupsraft.JGroupsTestEngine;
 import io.elastickv.jgroupsraft.internal.node.JGroupsRaftNode;
 import io.elastickv.jgroupsraft.internal.protocol.SafeRaft;
-import io.elastickv.jgroupsraft.internal.replica.Proposals.Batch;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -64,14 +65,14 @@ class ReplicaProtocolTest {
         return ((JGroupsRaftNode) cluster.node(node)).raft();
     }
 
-    private static JGroupsShard shard(int node) {
+    private static HostedShard shard(int node) {
         return ((JGroupsRaftNode) cluster.node(node)).shard();
     }
 
     @Test
     void theCommandsOfOneLoopIterationShareALogEntry() {
         cluster.store(leader).put(Bytes.utf8("opens-the-session"), VALUE);
-        JGroupsReplica replica = shard(leader).replica();
+        HostedReplica replica = shard(leader).replica();
         long commands = replica.appliedCommands();
         long entries = replica.appliedEntries();
 
@@ -142,7 +143,7 @@ class ReplicaProtocolTest {
         Bytes key = Bytes.utf8("after-foreign");
         long before = raft(leader).commitIndex();
 
-        raft(leader).propose(raft(leader).status().term(), new byte[] {1, 2, 3, 4, 5, 6, 7}, new Batch());
+        raft(leader).propose(raft(leader).status().term(), new byte[] {1, 2, 3, 4, 5, 6, 7}, null);
 
         await().until(() -> raft(leader).commitIndex() > before);
         long version = cluster.store(follower).put(key, VALUE);
@@ -154,7 +155,7 @@ class ReplicaProtocolTest {
     @Test
     void aReplicaWhoseStateMachineThrowsStopsAndRecoversByARestart() {
         Bytes key = Bytes.utf8("after-failure");
-        JGroupsShard shard = shard(follower);
+        HostedShard shard = shard(follower);
         SafeRaft raft = raft(follower);
         // Make the state machine fail by advancing its index to the maximum. The next command then has a lower index,
         // and the state machine refuses the command.

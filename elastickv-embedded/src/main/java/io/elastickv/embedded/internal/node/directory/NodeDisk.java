@@ -35,11 +35,7 @@ public record NodeDisk(
         if (config.storage().dataDirectory() == null) {
             return new NodeDisk(null, null);
         }
-        try {
-            config.engine().checkStart();
-        } catch (StorageException e) {
-            throw new IllegalStateException(e.getMessage(), e);
-        }
+        checkStorageEngine(config);
         NodeDirectory directory = NodeDirectory.open(config.storage().dataDirectory(), config.name());
         try {
             LeaseMark.settle(
@@ -67,6 +63,19 @@ public record NodeDisk(
         } catch (RuntimeException | Error e) {
             closeQuietly(directory);
             throw e;
+        }
+    }
+
+    /**
+     * Checks that the configured storage engine can run in this JVM.
+     *
+     * @throws IllegalStateException if the storage engine cannot run
+     */
+    public static void checkStorageEngine(NodeConfig config) {
+        try {
+            config.engine().checkStart();
+        } catch (StorageException e) {
+            throw new IllegalStateException(e.getMessage(), e);
         }
     }
 

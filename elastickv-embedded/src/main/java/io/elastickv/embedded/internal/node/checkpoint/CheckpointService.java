@@ -1,0 +1,95 @@
+package io.elastickv.embedded.internal.node.checkpoint;
+
+import io.elastickv.embedded.internal.node.base.DutyCycle;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.embedded.internal.raft.CheckpointedReplica;
+import io.elastickv.embedded.internal.raft.log.NodeLog;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
+import io.elastickv.embedded.internal.transport.Rpc;
+import java.util.Collection;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Creates and connects a node's checkpointer, snapshot server and snapshot fetcher, for any engine. Thread-safe. */
+public final class CheckpointService {
+
+    private final NodeConfig.Storage storage;
+    private final NodeThreads threads;
+    private final CheckpointMetrics figures = new CheckpointMetrics();
+    private final DutyCycle pace = DutyCycle.steady();
+    private final SnapshotFetcher fetcher;
+    private final Checkpointer checkpointer;
+    private final SnapshotServer server;
+
+    /**
+     * Creates the components, and registers the RPC handlers that serve snapshots.
+     *
+     * @param rpc the node's network, which must not be connected yet
+     * @param replicas supplies the node's current replicas
+     * @param filesOf returns the checkpoints of a Raft group, or null if the node has no replica of the group
+     */
+    public CheckpointService(
+            NodeConfig config,
+            NodeLog log,
+            Rpc rpc,
+            NodeThreads threads,
+            Supplier<? extends Collection<? extends CheckpointedReplica>> replicas,
+            IntFunction<@Nullable ShardCheckpoints> filesOf) {
+        this.storage = config.storage();
+        this.threads = threads;
+        this.fetcher = new SnapshotFetcher(rpc::call, threads::after, System::nanoTime, SnapshotMemory.of(config));
+        this.checkpointer = new Checkpointer(
+                log,
+                replicas,
+                storage.checkpoints(),
+                pace,
+                threads.background(),
+                () -> threads.control(this::poll),
+                System::nanoTime);
+        this.server = new SnapshotServer(
+                filesOf,
+                checkpointer::request,
+                threads.serving(),
+                threads::after,
+                System::nanoTime,
+                storage.snapshotBytesPerSecond(),
+                figures);
+        server.register(rpc::register);
+    }
+
+    /** Creates the object that writes and fetches the checkpoints of one replica. */
+    public ShardCheckpoints of(int group, ShardStateMachine machine, CheckpointDirectory directory) {
+        return new ShardCheckpoints(
+                group,
+                machine,
+                directory,
+                fetcher,
+                threads.background(),
+                storage.checkpoints().retained(),
+                pace,
+                figures,
+                System::nanoTime);
+    }
+
+    /** Returns the component that decides when checkpoints are written. */
+    public Checkpointer checkpointer() {
+        return checkpointer;
+    }
+
+    /** Returns the counters of checkpoints and snapshot transfers. */
+    public CheckpointMetrics figures() {
+        return figures;
+    }
+
+    /**
+     * Starts a checkpoint if one is due, and releases the checkpoints that other nodes have stopped fetching. Must be
+     * called regularly on the control thread.
+     */
+    public void poll() {
+        checkpointer.poll();
+        server.expireLeases();
+    }
+}

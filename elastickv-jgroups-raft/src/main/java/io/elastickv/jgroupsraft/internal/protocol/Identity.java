@@ -1,9 +1,0 @@
-package io.elastickv.jgroupsraft.internal.protocol;
-
-/**
- * Identifies a node across restarts, unlike its JGroups address.
- *
- * @param name the raft ID
- * @param storageId the random ID of the node's data directory, which is never {@link Members#VACANT}
- */
-record Identity(String name, long storageId) {}
