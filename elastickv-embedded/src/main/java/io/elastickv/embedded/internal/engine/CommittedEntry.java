@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param term the term of the leader that created the entry
  * @param command the proposed bytes, which must not be modified, or null if the protocol created the entry
  * @param members the members as of this entry, which a checkpoint at this index must store
- * @param proposal the object that was passed to {@link ConsensusProtocol#propose} for this entry. The value is null unless this
- *     node proposed the entry and is still waiting for the outcome.
+ * @param proposal the object that was passed to {@link ConsensusProtocol#propose} for this entry. The value is null
+ *     unless this node proposed the entry and is still waiting for the outcome.
  */
 public record CommittedEntry(
         long index,

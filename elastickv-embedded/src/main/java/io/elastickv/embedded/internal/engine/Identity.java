@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.engine;
 
 /**
- * Identifies a node across restarts, unlike its JGroups address.
+ * Identifies a node across restarts, unlike its network address.
  *
  * @param name the raft ID
  * @param storageId the random ID of the node's data directory, which is never {@link Members#VACANT}

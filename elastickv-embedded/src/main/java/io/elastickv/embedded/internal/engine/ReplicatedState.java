@@ -53,8 +53,8 @@ public interface ReplicatedState {
      * Writes, in the background, a checkpoint that covers all entries delivered so far. The protocol calls this method
      * when an operator asks the protocol for a snapshot, and when the log exceeds the protocol's size limit.
      *
-     * <p>An implementation may also write checkpoints on its own initiative. It then calls {@link ConsensusProtocol#compact}
-     * when the log entries that a checkpoint covers may be removed.
+     * <p>An implementation may also write checkpoints on its own initiative. It then calls
+     * {@link ConsensusProtocol#compact} when the log entries that a checkpoint covers may be removed.
      *
      * @return a future with the index of the checkpoint, completed when the checkpoint is durable
      */

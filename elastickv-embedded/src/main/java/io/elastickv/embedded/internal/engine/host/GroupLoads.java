@@ -33,7 +33,11 @@ final class GroupLoads {
      * @param reporter measures the local replica, or is null if the node is storage-less
      */
     GroupLoads(
-            @Nullable LoadReporter reporter, Rpc rpc, EngineRoster roster, ControlClient control, LongSupplier wallMillis) {
+            @Nullable LoadReporter reporter,
+            Rpc rpc,
+            EngineRoster roster,
+            ControlClient control,
+            LongSupplier wallMillis) {
         this.reporter = reporter;
         this.roster = roster;
         this.control = control;
