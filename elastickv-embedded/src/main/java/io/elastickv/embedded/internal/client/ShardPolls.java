@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.client;
 
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.common.Futures;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -16,9 +17,6 @@ import org.slf4j.LoggerFactory;
 public final class ShardPolls {
     /** The timeout of a poll. The application's timeout may be shorter than the shard's delay. */
     public static final Duration TIMEOUT = Duration.ofSeconds(5);
-
-    /** The pause after a poll has failed. */
-    public static final long RETRY_NANOS = 100_000_000L;
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardPolls.class);
 
@@ -54,7 +52,7 @@ public final class ShardPolls {
             } else {
                 LOG.debug("A shard could not be polled. The poll will be repeated.", failure);
                 paused.run();
-                store.after(RETRY_NANOS, retry);
+                store.after(Backoff.STANDARD.firstNanos(), retry);
             }
         });
     }

@@ -153,11 +153,6 @@ public final class Store {
         return router.scheduler();
     }
 
-    /** Returns whether this node knows that the cluster has activated the given cluster version. */
-    public boolean isActive(int version) {
-        return router.isActive(version);
-    }
-
     /** Returns whether this node knows that the cluster has activated the feature. */
     public boolean isActive(ClusterFeature feature) {
         return router.isActive(feature);
@@ -293,11 +288,6 @@ public final class Store {
     /** Sends a linearizable query to the shard that owns the query's slot. */
     public <R extends SlotAnswer> CompletableFuture<R> read(SlotQuery query, Class<R> type) {
         return readSince(ClusterFeature.SERVICE_COMMANDS, query, type);
-    }
-
-    /** Like {@link #read}, for a query that needs the given cluster version. */
-    public <R extends SlotAnswer> CompletableFuture<R> readSince(int version, SlotQuery query, Class<R> type) {
-        return readSince(RequiredVersion.featureOf(version), query, type);
     }
 
     /** Like {@link #read}, for a query that needs the given feature. */

@@ -4,13 +4,12 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.api.internal.EvictionPolicy;
 import io.elastickv.api.internal.KeyEviction;
-import io.elastickv.embedded.internal.client.RequiredVersion;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.eviction.PeerMessage.Setting;
@@ -91,7 +90,7 @@ public final class NodeEviction implements KeyEviction {
 
     /** Returns whether the cluster evicts keys. */
     boolean isOn() {
-        return policy() != EvictionPolicy.NONE && store.isActive(ClusterVersion.FOURTH);
+        return policy() != EvictionPolicy.NONE && store.isActive(ClusterFeature.EVICTION);
     }
 
     @Override
@@ -104,7 +103,7 @@ public final class NodeEviction implements KeyEviction {
     public CompletableFuture<@Nullable Void> change(EvictionPolicy policy) {
         CompletableFuture<?> supported = policy == EvictionPolicy.NONE
                 ? completedFuture(true)
-                : RequiredVersion.await(store, ClusterVersion.FOURTH);
+                : store.whenActive(ClusterFeature.EVICTION);
         // The first exchange finds the latest earlier choice, which a node with a faster clock may have made.
         return supported
                 .thenCompose(active -> exchange(List.of()))
@@ -168,7 +167,7 @@ public final class NodeEviction implements KeyEviction {
 
     @Override
     public int minMarkedBytes() {
-        if (!store.isActive(ClusterVersion.FOURTH)) {
+        if (!store.isActive(ClusterFeature.EVICTION)) {
             return Integer.MAX_VALUE;
         }
         return policy() == EvictionPolicy.NONE ? ALWAYS_MARKED_BYTES : 0;
@@ -199,7 +198,7 @@ public final class NodeEviction implements KeyEviction {
 
     /** Sends a request to the other nodes, and returns the answers that arrive in time. */
     private CompletableFuture<List<PeerMessage>> exchange(List<Integer> hashes) {
-        if (!store.isActive(ClusterVersion.FOURTH)) {
+        if (!store.isActive(ClusterFeature.EVICTION)) {
             return completedFuture(List.of());
         }
         byte[] request = encode(hashes);

@@ -5,6 +5,7 @@ import io.elastickv.api.ElastickvException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
@@ -16,7 +17,6 @@ import io.elastickv.embedded.internal.command.StoredValue;
 import io.elastickv.embedded.internal.command.TransactionAnswer;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionQuery;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -98,7 +98,7 @@ final class FullNodeWrite {
             return false;
         }
         Command.AtomicBatch batch = asBatch(command);
-        if (batch == null || !router.isActive(ClusterVersion.THIRD)) {
+        if (batch == null || !router.isActive(ClusterFeature.SHARD_READS)) {
             awaitRoom();
         } else {
             measure(batch, null);

@@ -520,11 +520,6 @@ public final class Router implements Routes {
         return scheduler;
     }
 
-    /** Returns whether this node knows that the cluster has activated the given cluster version. */
-    public boolean isActive(int version) {
-        return versions.isActive(version);
-    }
-
     Admission admission() {
         return admission;
     }

@@ -68,10 +68,6 @@ final class VersionGate {
                 .toList();
     }
 
-    boolean isActive(int version) {
-        return version <= active;
-    }
-
     boolean isActive(ClusterFeature feature) {
         return feature.isIn(active);
     }

@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.client.coordination;
 
 import io.elastickv.api.NotAppliedException;
-import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.Ticket;
 import java.util.concurrent.CompletableFuture;
@@ -17,8 +16,6 @@ import org.slf4j.LoggerFactory;
  * {@link SerialExecutor}, and the futures complete there.
  */
 abstract class Claim {
-    /** The pause before a failed renewal or release is repeated. */
-    static final long RETRY_NANOS = Backoff.LEASE.firstNanos();
 
     private static final Logger LOG = LoggerFactory.getLogger(Claim.class);
 

@@ -3,10 +3,10 @@ package io.elastickv.embedded.internal.client.coordination;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.LockHolder;
 import io.elastickv.api.Watch;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.ShardPolls;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.ThirdVersion;
 import io.elastickv.embedded.internal.command.CoordinationAnswer;
 import io.elastickv.embedded.internal.command.CoordinationQuery;
 import java.util.Optional;
@@ -43,7 +43,7 @@ final class LeaderObserver implements Watch.Registration {
     static CompletableFuture<Optional<LockHolder>> read(Store store, String name, long knownToken) {
         byte[] encoded = ApiMapping.checkName(name);
         long deadlineNanos = store.deadlineNanos();
-        return ThirdVersion.await(store)
+        return store.whenActive(ClusterFeature.ELECTIONS)
                 .thenCompose(active -> store.until(deadlineNanos)
                         .read(
                                 new CoordinationQuery.FirstHolder(KeySlot.of(encoded), encoded, knownToken),

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.client.coordination;
 
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.client.ShardPolls;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.CoordinationAnswer;
@@ -95,7 +96,7 @@ final class OwnLeaseClaim extends Claim {
         Futures.consume(send(store, Action.RELEASE), answer -> gone(), failure -> {
             released.complete(false);
             if (!store.hasEnded() && store.nanoTime() - leaseOverNanos < 0) {
-                store.after(RETRY_NANOS, () -> releaseUntil(leaseOverNanos));
+                store.after(Backoff.LEASE.firstNanos(), () -> releaseUntil(leaseOverNanos));
             }
         });
     }

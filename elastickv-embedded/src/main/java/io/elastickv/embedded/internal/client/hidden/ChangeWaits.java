@@ -5,11 +5,12 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.internal.Backoff;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.ApiMapping;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.KeyWaitAnswer;
 import io.elastickv.embedded.internal.command.KeyWaitQuery;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,9 +42,6 @@ final class ChangeWaits {
 
     private static final int MAX_KEYS_PER_QUERY = 1_000;
     private static final int MAX_BYTES_PER_QUERY = 256 << 10;
-
-    /** The pause before a lost wait set is sent again. A merge loses the wait sets in each of its many steps. */
-    private static final long RESEND_PAUSE_NANOS = 25_000_000L;
 
     /**
      * The number by which the cancelled waits at a shard may exceed the active waits before this node cleans up. The
@@ -215,7 +213,7 @@ final class ChangeWaits {
 
     private void send(WaitSet set, KeyWaitQuery query, List<Runnable> effects) {
         effects.add(() -> Futures.consume(
-                store.withTimeout(QUERY_TIMEOUT).readSince(ClusterVersion.THIRD, query, KeyWaitAnswer.class),
+                store.withTimeout(QUERY_TIMEOUT).readSince(ClusterFeature.KEY_WAITS, query, KeyWaitAnswer.class),
                 answer -> update(next -> answered(set, query, answer, next)),
                 failure -> update(next -> failed(set, Futures.cause(failure), next))));
     }
@@ -231,7 +229,7 @@ final class ChangeWaits {
             }
         }
         if (!answer.known() || answer.lastSlot() < set.lastSlot) {
-            replace(set, Math.min(answer.lastSlot(), set.lastSlot), RESEND_PAUSE_NANOS, effects);
+            replace(set, Math.min(answer.lastSlot(), set.lastSlot), Backoff.RESEND.firstNanos(), effects);
             return;
         }
         if (query.isPoll()) {
@@ -253,11 +251,11 @@ final class ChangeWaits {
         if (!set.isCurrent()) {
             return;
         }
-        if (store.hasEnded() || !store.isActive(ClusterVersion.THIRD)) {
+        if (store.hasEnded() || !store.isActive(ClusterFeature.KEY_WAITS)) {
             setsByFirstSlot.remove(set.firstSlot);
             set.byTicket.values().forEach(wait -> end(wait, caller -> caller.completeExceptionally(failure), effects));
         } else {
-            replace(set, set.lastSlot, RESEND_PAUSE_NANOS, effects);
+            replace(set, set.lastSlot, Backoff.RESEND.firstNanos(), effects);
         }
     }
 

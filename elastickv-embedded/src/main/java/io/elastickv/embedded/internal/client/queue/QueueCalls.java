@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.Backoff;
 import io.elastickv.api.internal.BatchTrigger;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.queue.QueueRequest.Action;
@@ -40,7 +41,6 @@ final class QueueCalls {
 
     private static final int MAX_ENQUEUED_BYTES = 512 << 10;
     private static final long MAX_GATHERING_NANOS = 2_000_000L;
-    private static final long RETRY_PAUSE_NANOS = 200_000_000L;
 
     /** A distant timer is checked again after this time, in case the leader's clock has been corrected. */
     private static final long MAX_SLEEP_MILLIS = 60_000;
@@ -377,7 +377,7 @@ final class QueueCalls {
         failing.forEach(waiter -> waiter.result.completeExceptionally(failure));
         stopSleeping.run();
         if (!permanent) {
-            stopSleeping = store.after(RETRY_PAUSE_NANOS, this::wake);
+            stopSleeping = store.after(Backoff.PATIENT.firstNanos(), this::wake);
         }
     }
 

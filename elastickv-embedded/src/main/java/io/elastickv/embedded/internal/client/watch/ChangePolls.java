@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.client.watch;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
-import io.elastickv.api.UnavailableException;
+import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.ShardPolls;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.BlockWatchCommand;
@@ -13,7 +13,6 @@ import io.elastickv.embedded.internal.command.KeySelector;
 import io.elastickv.embedded.internal.command.SlotAnswer.Changes;
 import io.elastickv.embedded.internal.command.SlotQuery;
 import io.elastickv.embedded.internal.command.WatchCommand;
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.servicestate.Feeds;
 import java.time.Duration;
@@ -169,8 +168,10 @@ public final class ChangePolls {
 
     /** Sends a query for changes. Registers the watch and repeats the query if the shard asks for a registration. */
     private static CompletableFuture<Changes> query(Store store, SlotQuery.Changes query, long deadlineNanos) {
-        if (query.keys().previousValues() && !store.isActive(ClusterVersion.THIRD)) {
-            return pauseForUpgrade(store, deadlineNanos).thenCompose(paused -> query(store, query, deadlineNanos));
+        if (query.keys().previousValues() && !store.isActive(ClusterFeature.BLOCK_WATCHES)) {
+            return store.until(deadlineNanos)
+                    .whenActive(ClusterFeature.BLOCK_WATCHES)
+                    .thenCompose(active -> query(store, query, deadlineNanos));
         }
         return store.until(deadlineNanos)
                 .read(query, Changes.class)
@@ -182,21 +183,9 @@ public final class ChangePolls {
     }
 
     private static HistoryCommand registration(Store store, SlotQuery.Changes query) {
-        return store.isActive(ClusterVersion.THIRD)
+        return store.isActive(ClusterFeature.BLOCK_WATCHES)
                 ? new BlockWatchCommand(query.slot(), query.keys())
                 : new WatchCommand(query.slot(), query.keys());
-    }
-
-    /** Waits briefly for cluster version 3. A node that has just started may not know the cluster's version yet. */
-    private static CompletableFuture<Boolean> pauseForUpgrade(Store store, long deadlineNanos) {
-        if (store.hasEnded() || deadlineNanos - store.nanoTime() < ShardPolls.RETRY_NANOS) {
-            return CompletableFuture.failedFuture(new UnavailableException(
-                    "a watch with previous values needs a running node and cluster version 3; wait until the cluster"
-                            + " has formed and all nodes have been upgraded"));
-        }
-        CompletableFuture<Boolean> paused = new CompletableFuture<>();
-        store.after(ShardPolls.RETRY_NANOS, () -> paused.complete(true));
-        return paused;
     }
 
     /** Starts a poll after the given pause, or adds the receiver to an equal poll that is already in progress. */
