@@ -46,7 +46,6 @@ import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.raft.log.NodeLogStats;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
-import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
 import io.elastickv.embedded.internal.transport.EncodedMessage;
@@ -84,7 +83,6 @@ final class EngineSeamTest {
             RaftStatus.class,
             ReadIndex.class,
             ReplicatedState.class,
-            Router.class,
             SingleShardNode.class,
             SnapshotPoint.class,
             // The log and the data directory

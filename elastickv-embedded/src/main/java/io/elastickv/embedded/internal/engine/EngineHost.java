@@ -3,7 +3,6 @@ package io.elastickv.embedded.internal.engine;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.raft.core.Configuration;
-import io.elastickv.embedded.internal.routing.Router;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,8 +32,8 @@ public interface EngineHost {
     /** Tells a storage-less node the committed members. Must be called on the event loop. */
     void membersChanged(Configuration committed);
 
-    /** Returns the request router, which the engine notifies of each new cluster version. */
-    Router router();
+    /** Allows the node to send the commands of a cluster version that has become active. */
+    void activated(int version);
 
     /** Runs a task on the event loop, or drops the task if the loop has ended. The task must not block. */
     void onLoop(Runnable task);

@@ -1,14 +1,14 @@
 package io.elastickv.jgroupsraft.internal.node;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
-import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.engine.RaftStatus;
 import io.elastickv.jgroupsraft.internal.channel.ActiveVersion;
 import io.elastickv.jgroupsraft.internal.log.EngineDirectory;
-import io.elastickv.jgroupsraft.internal.protocol.RaftStatus;
 import java.io.UncheckedIOException;
 import java.util.Collections;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,7 +31,7 @@ final class GroupVersion implements ActiveVersion {
     private final String self;
     private final Roster roster;
     private final Supplier<RaftStatus> raft;
-    private final Router router;
+    private final IntConsumer activated;
     private final @Nullable EngineDirectory directory;
     private final Consumer<String> failure;
 
@@ -45,17 +45,17 @@ final class GroupVersion implements ActiveVersion {
             String self,
             Roster roster,
             Supplier<RaftStatus> raft,
-            Router router,
+            IntConsumer activated,
             @Nullable EngineDirectory directory,
             Consumer<String> failure) {
         this.self = self;
         this.roster = roster;
         this.raft = raft;
-        this.router = router;
+        this.activated = activated;
         this.directory = directory;
         this.failure = failure;
         version.raise(directory == null ? EngineDirectory.FIRST_VERSION : directory.requiredVersion());
-        router.activated(version.active());
+        activated.accept(version.active());
     }
 
     @Override
@@ -104,7 +104,7 @@ final class GroupVersion implements ActiveVersion {
         }
         // Frames must carry the new version before the router sends the first new command.
         version.raise(reported);
-        router.activated(reported);
+        activated.accept(reported);
         if (clusterId() != 0) {
             LOG.info("node {}: {} is active", self, ClusterVersion.describe(reported));
         }

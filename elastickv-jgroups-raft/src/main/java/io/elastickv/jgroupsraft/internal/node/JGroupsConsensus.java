@@ -55,7 +55,7 @@ final class JGroupsConsensus implements ConsensusEngine {
                 ? null
                 : EngineDirectory.open(Objects.requireNonNull(storage.dataDirectory()), self, storage.segmentBytes());
         try {
-            this.versions = new GroupVersion(self, roster, this::leadership, host.router(), directory, host::fail);
+            this.versions = new GroupVersion(self, roster, this::status, host::activated, directory, host::fail);
         } catch (RuntimeException | Error e) {
             if (directory != null) {
                 directory.close();
@@ -63,11 +63,6 @@ final class JGroupsConsensus implements ConsensusEngine {
             throw e;
         }
         channel.follow(versions);
-    }
-
-    private io.elastickv.jgroupsraft.internal.protocol.RaftStatus leadership() {
-        RaftStatus now = status();
-        return new io.elastickv.jgroupsraft.internal.protocol.RaftStatus(now.leading(), now.members());
     }
 
     SafeRaft raft() {

@@ -401,8 +401,8 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
         }
 
         @Override
-        public Router router() {
-            return router;
+        public void activated(int version) {
+            router.activated(version);
         }
 
         @Override

@@ -2,15 +2,12 @@ package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.api.internal.OncePerInterval;
 import io.elastickv.embedded.internal.common.GroupName;
-import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
+import io.elastickv.embedded.internal.node.checkpoint.CheckpointService;
 import io.elastickv.embedded.internal.node.checkpoint.Checkpointer;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
-import io.elastickv.embedded.internal.node.checkpoint.SnapshotFetcher;
-import io.elastickv.embedded.internal.node.checkpoint.SnapshotMemory;
-import io.elastickv.embedded.internal.node.checkpoint.SnapshotServer;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.core.Configuration;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
@@ -24,7 +21,7 @@ import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Creates and connects a node's checkpointer, snapshot server and snapshot fetcher. Thread-safe. */
+/** Adds the default engine's rules and warnings to a {@link CheckpointService}. Thread-safe. */
 public final class NodeCheckpoints {
 
     public static final long POLL_MILLIS = 100;
@@ -33,12 +30,8 @@ public final class NodeCheckpoints {
 
     private final NodeConfig config;
     private final NodeLog log;
-    private final NodeThreads threads;
     private final Map<Integer, ShardHost> shards;
-    private final CheckpointMetrics figures = new CheckpointMetrics();
-    private final DutyCycle pace = DutyCycle.steady();
-    private final SnapshotFetcher fetcher;
-    private final SnapshotServer server;
+    private final CheckpointService service;
     private final Checkpointer checkpointer;
     private final OncePerInterval warnings;
 
@@ -54,49 +47,28 @@ public final class NodeCheckpoints {
                 ? OncePerInterval.delayed(WARNING_INTERVAL, System.nanoTime())
                 : new OncePerInterval(WARNING_INTERVAL);
         this.log = log;
-        this.threads = threads;
         this.shards = shards;
-        this.fetcher =
-                new SnapshotFetcher(channel.rpc()::call, threads::after, System::nanoTime, SnapshotMemory.of(config));
-        this.checkpointer = new Checkpointer(
+        this.service = new CheckpointService(
+                config,
                 log,
+                channel.rpc(),
+                threads,
                 () -> shards.values().stream().map(ShardHost::group).toList(),
-                config.storage().checkpoints(),
-                pace,
-                threads.background(),
-                () -> threads.control(this::poll),
-                System::nanoTime);
-        // Another node's request must not start a checkpoint before the node has set the real exclusions.
-        checkpointer.excludeWhile(group -> true);
-        this.server = new SnapshotServer(
                 group -> {
                     ShardHost host = shards.get(group);
                     return host == null ? null : host.checkpoints();
-                },
-                checkpointer::request,
-                threads.serving(),
-                threads::after,
-                System::nanoTime,
-                config.storage().snapshotBytesPerSecond(),
-                figures);
-        server.register(channel.rpc()::register);
+                });
+        this.checkpointer = service.checkpointer();
+        // Another node's request must not start a checkpoint before the node has set the real exclusions.
+        checkpointer.excludeWhile(group -> true);
     }
 
     ShardCheckpoints of(int group, ShardStateMachine machine, CheckpointDirectory directory) {
-        return new ShardCheckpoints(
-                group,
-                machine,
-                directory,
-                fetcher,
-                threads.background(),
-                config.storage().checkpoints().retained(),
-                pace,
-                figures,
-                System::nanoTime);
+        return service.of(group, machine, directory);
     }
 
     public CheckpointMetrics figures() {
-        return figures;
+        return service.figures();
     }
 
     /**
@@ -140,8 +112,7 @@ public final class NodeCheckpoints {
      * </ul>
      */
     public void poll() {
-        checkpointer.poll();
-        server.expireLeases();
+        service.poll();
         warn();
     }
 
