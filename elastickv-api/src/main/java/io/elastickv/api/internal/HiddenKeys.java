@@ -9,7 +9,7 @@ import java.util.HexFormat;
 import java.util.zip.CRC32C;
 
 /**
- * Builds the keys of hidden entries (ADR 0058). Transactions and plain operations read and write a hidden entry like
+ * Builds the keys of hidden entries (ADR 0029). Transactions and plain operations read and write a hidden entry like
  * any other entry, backups include the entry, and {@code clear()} removes the entry. Scans, counts, slot views and
  * ordinary watches skip hidden entries. Writing a hidden entry needs cluster version 3.
  *

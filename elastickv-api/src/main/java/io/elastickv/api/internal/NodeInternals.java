@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The operations of a node that collections, queues, topics and the Redis adapter need in addition to the public API
- * (ADR 0058). Implementations are thread-safe, and no method blocks.
+ * (ADR 0057). Implementations are thread-safe, and no method blocks.
  *
  * <p>A parameter named {@code space} is one of the spaces of {@link HiddenKeys}, or {@link HiddenKeys#VISIBLE} for the
  * keys that are not hidden. Keys in results are complete store keys. Operations on a hidden space need cluster version
@@ -62,7 +62,7 @@ public interface NodeInternals {
         void allowOnFullNode();
 
         /**
-         * Runs code that reads many keys one after another, without a request for each key (ADR 0074).
+         * Runs code that reads many keys one after another, without a request for each key (ADR 0060).
          *
          * <p>The code may run several times. Every run but the last may see wrong data, and its result, exception and
          * writes are discarded. The last run sees only the transaction's snapshot. The code must let all exceptions of

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Imports the collections that have pages (ADR 0058). Each collection gets a new id, so that its pages never mix with
+ * Imports the collections that have pages (ADR 0057). Each collection gets a new id, so that its pages never mix with
  * the pages of an existing collection. Not thread-safe.
  *
  * <p>A collection is written in three steps, and each step is completed for all collections before the next begins:

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Ensures that the fencing tokens of locks keep increasing after a restore, even if the cluster's clocks show a time
- * before the backup was taken (ADR 0033).
+ * before the backup was taken (ADR 0019).
  */
 record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) {
     private static final Logger LOG = LoggerFactory.getLogger(TokenFloor.class);

@@ -4,7 +4,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 
 /**
  * Creates or renews a watch registration like {@link WatchCommand}, and switches the watch to a cheaper storage format
- * (ADR 0046). The shard retains recent changes for the watch, and without this command stores each change as a separate
+ * (ADR 0030). The shard retains recent changes for the watch, and without this command stores each change as a separate
  * internal entry. After this command, the shard may pack several changes into one such entry, called a block. This
  * command requires cluster version 3.
  */

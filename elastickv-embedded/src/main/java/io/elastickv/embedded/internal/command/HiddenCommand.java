@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.command;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 
-/** A command that removes many entries because of hidden entries (ADR 0058). Requires cluster version 3. */
+/** A command that removes many entries because of hidden entries (ADR 0029). Requires cluster version 3. */
 public sealed interface HiddenCommand extends Command.OnSlot {
 
     /**

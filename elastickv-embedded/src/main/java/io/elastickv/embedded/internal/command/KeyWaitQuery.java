@@ -6,7 +6,7 @@ import io.elastickv.embedded.internal.codec.Writable;
 import java.util.List;
 
 /**
- * Adds keys to a wait set, or asks which keys of the wait set have changed (ADR 0058). A wait set is a list of keys
+ * Adds keys to a wait set, or asks which keys of the wait set have changed (ADR 0057). A wait set is a list of keys
  * that a replica keeps in memory for one caller, and is not replicated. The result is a {@link KeyWaitAnswer}. Requires
  * cluster version 3.
  *

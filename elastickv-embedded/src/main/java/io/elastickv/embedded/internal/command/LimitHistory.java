@@ -7,7 +7,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.util.List;
 
 /**
- * Limits the size of a shard's watch history, which holds the recent changes that watches read (ADR 0035). Each node
+ * Limits the size of a shard's watch history, which holds the recent changes that watches read (ADR 0030). Each node
  * with a replica of the shard can set its own limit, and the smallest limit applies. The command also drops the changes
  * that have reached the age {@code maxAgeMillis}.
  *

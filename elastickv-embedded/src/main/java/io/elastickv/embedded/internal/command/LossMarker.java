@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.command;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 
 /**
- * A log entry which records that earlier committed entries may have been lost (ADR 0033). The result is
+ * A log entry which records that earlier committed entries may have been lost (ADR 0019). The result is
  * {@link CommandResult.Done}. Applying the entry has two effects:
  *
  * <ul>

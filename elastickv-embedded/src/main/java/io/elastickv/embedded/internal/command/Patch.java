@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A step of a batch that puts a value, but contains only the bytes in which that value differs from the stored value
- * (ADR 0066). The new value consists of a prefix of the stored value, the given bytes, and a suffix of the stored
+ * (ADR 0057). The new value consists of a prefix of the stored value, the given bytes, and a suffix of the stored
  * value.
  *
  * <p>A patch is also a requirement of its batch: no step runs unless the key is unchanged. A patch always refers to the

@@ -4,7 +4,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 
 /**
  * Tells the shard that owns {@code slot} that a backup is being restored, so that the shard does not reuse version
- * numbers from before the backup (ADR 0033). The shard derives its new version numbers from {@code millis}, which is a
+ * numbers from before the backup (ADR 0019). The shard derives its new version numbers from {@code millis}, which is a
  * time later than every timestamp in the backup.
  *
  * <p>The result, a {@link CommandResult.Covered}, tells the sender where this shard's range of slots ends. For example,

@@ -5,7 +5,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 
 /**
- * Runs a query on the keys of one hidden space instead of on the visible keys (ADR 0058). The result is the result of
+ * Runs a query on the keys of one hidden space instead of on the visible keys (ADR 0029). The result is the result of
  * the inner query. Requires cluster version 3.
  *
  * @param query a {@link Query.Scan}, a {@link Query.CountSlots} or a {@link Query.RandomKey}

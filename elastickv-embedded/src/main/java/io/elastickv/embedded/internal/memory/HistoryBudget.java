@@ -4,7 +4,7 @@ import io.elastickv.embedded.internal.command.LimitHistory;
 
 /**
  * The memory that a node grants to watch history. The watch history consists of the recent changes that shards retain
- * for watches (ADR 0035).
+ * for watches (ADR 0030).
  *
  * <p>Watch history has two limits: a quarter of the data that the node can store, and half of the memory that other
  * data leaves free. The lower limit applies, so the budget shrinks before the node is full.

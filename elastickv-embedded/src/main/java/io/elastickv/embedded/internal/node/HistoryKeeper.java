@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the watch history of this node's replicas by size and by age (ADR 0035). The watch history is the list of
+ * Limits the watch history of this node's replicas by size and by age (ADR 0030). The watch history is the list of
  * recent changes that a shard keeps for its watchers. The history must fit into the node's memory. Runs on the node's
  * control thread.
  *

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The buffer of new changes must be flushed before a snapshot of the store is taken, and before slots are handed to
  * another shard.
  *
- * <p>No result of this class may depend on how the changes are grouped into blocks (ADR 0046). The grouping differs
+ * <p>No result of this class may depend on how the changes are grouped into blocks (ADR 0030). The grouping differs
  * between replicas, because a checkpoint ends the current block and replicas take checkpoints at different times.
  */
 final class ChangeLog {

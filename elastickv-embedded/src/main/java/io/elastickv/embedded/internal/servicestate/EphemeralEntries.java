@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Implements ephemeral entries, which are ordinary keys whose values are tied to a lock session (ADR 0045). For each
+ * Implements ephemeral entries, which are ordinary keys whose values are tied to a lock session (ADR 0032). For each
  * such entry, the session holds a ticket, the same kind of record as for a held lock. The ticket stores the version of
  * the value. When the ticket ends, the key is deleted, but only if the key still has that version.
  *

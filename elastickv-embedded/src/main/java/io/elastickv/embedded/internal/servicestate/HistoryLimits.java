@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The size limit of a shard's watch history (ADR 0035). Each node of the shard can set a limit through the log, and
+ * The size limit of a shard's watch history (ADR 0030). Each node of the shard can set a limit through the log, and
  * there is also a built-in limit. The smallest of these limits applies.
  *
  * <p>The history size limits that the nodes have set are stored together in one internal entry, in the shard's first

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * and pending writes that a transaction has prepared in one slot.
  *
  * <p>Most intents last only a few milliseconds, so a new intent is kept only on the heap. {@link #flush} writes the
- * intents to the store before a checkpoint, a backup, a consistent scan, a split or a merge reads the store (ADR 0064).
+ * intents to the store before a checkpoint, a backup, a consistent scan, a split or a merge reads the store (ADR 0029).
  * After a crash, replaying the log creates the other intents again.
  *
  * <p>Any thread may look up the transaction that blocks a key or a range. All other methods must be called on the apply

@@ -17,7 +17,7 @@ import java.util.Set;
 
 /**
  * Records which keys other nodes are waiting for at this replica, so that the nodes can be notified when a key changes
- * (ADR 0058). Each waiting node normally has one list of keys here, called a wait set. Wait sets are not replicated,
+ * (ADR 0057). Each waiting node normally has one list of keys here, called a wait set. Wait sets are not replicated,
  * and never influence the result of a command. If a node's wait set is lost, the node sends its keys again. Only the
  * thread that applies commands may use this class.
  */

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 
 /**
  * Applies the commands and answers the queries of everything that a shard keeps under a lease: locks, semaphores,
- * elections (ADR 0032) and ephemeral entries (ADR 0045). Unless a method says otherwise, the method must be called on
+ * elections (ADR 0032) and ephemeral entries (ADR 0032). Unless a method says otherwise, the method must be called on
  * the apply thread.
  */
 public final class Leases {

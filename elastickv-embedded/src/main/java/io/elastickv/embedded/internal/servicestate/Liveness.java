@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.servicestate;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides whether the coordinator of a transaction has abandoned the transaction (ADR 0043). The state is local to a
+ * Decides whether the coordinator of a transaction has abandoned the transaction (ADR 0031). The state is local to a
  * replica. Only {@link #probeEnded} and {@link #workEnded} may be called outside the apply thread.
  *
  * <p>In an overloaded shard, heartbeats can be delayed in the log for seconds, so a live coordinator may look dead.

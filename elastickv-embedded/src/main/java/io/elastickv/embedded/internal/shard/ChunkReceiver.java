@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies the commands with which the target shard of a merge receives slots. From cluster version 3 on, the slots
  * arrive in {@link CopyPart} commands (ADR 0041). Earlier cluster versions use {@link AbsorbSlots} and
- * {@link AbsorbPart} (ADR 0016). Used only on the apply thread.
+ * {@link AbsorbPart} (ADR 0041). Used only on the apply thread.
  */
 final class ChunkReceiver {
 

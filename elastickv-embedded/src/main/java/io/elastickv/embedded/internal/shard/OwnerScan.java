@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads the owner records of a shard, a few at a time, and finds the collections whose pages are no longer needed (ADR
- * 0058). Only one thread at a time may use an instance, and that thread must not be an event loop.
+ * 0057). Only one thread at a time may use an instance, and that thread must not be an event loop.
  *
  * <p>This class may safely look for unused pages in the local replica without a read index, although the replica may be
  * outdated. A collection's pages are stored under the collection's id, and the id of a deleted collection is never used

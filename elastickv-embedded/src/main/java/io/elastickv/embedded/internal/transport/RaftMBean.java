@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A read-only MBean that shows the status of a replica. The attribute names are the same as in the {@code RAFT}
- * protocol of jgroups-raft, so that existing dashboards for jgroups-raft can read the attributes (ADR 0011). This class
+ * protocol of jgroups-raft, so that existing dashboards for jgroups-raft can read the attributes (ADR 0048). This class
  * is thread-safe.
  */
 final class RaftMBean implements DynamicMBean {

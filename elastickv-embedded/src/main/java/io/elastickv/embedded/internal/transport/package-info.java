@@ -6,7 +6,7 @@
  * reads and writes it directly. The bulk connection belongs to the node's JGroups channel and carries everything else.
  *
  * <p>This package is the only package that imports {@code org.jgroups}. The transport does not depend on the higher
- * layers, and treats payloads as opaque bytes. docs/adr/0010 and 0011 explain the design.
+ * layers, and treats payloads as opaque bytes. ADR 0010 explains the design.
  *
  * <p>This package is large because it isolates JGroups from the rest of the code, and its classes pass JGroups types to
  * each other.

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests transactions that change a small part of a value, whose commits contain only that part (ADR 0066). */
+/** Tests transactions that change a small part of a value, whose commits contain only that part (ADR 0057). */
 final class PatchedWritesTest {
     private static final int VALUE_BYTES = 4_000;
 

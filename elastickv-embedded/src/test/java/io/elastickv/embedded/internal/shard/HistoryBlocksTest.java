@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that storing a watch's changes in blocks saves entries and changes nothing else (ADR 0046). */
+/** Tests that storing a watch's changes in blocks saves entries and changes nothing else (ADR 0030). */
 final class HistoryBlocksTest {
     private static final int SLOTS = 64;
     private static final KeySelector ALL = new KeySelector(new byte[0], false);

@@ -15,7 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Raises the cluster version once all nodes support a newer one (ADR 0068). Thread-safe.
+ * Raises the cluster version once all nodes support a newer one (ADR 0018). Thread-safe.
  *
  * <p>The leader decides, and every frame carries its sender's version to the other nodes. A node stores a higher
  * version before it reads the frame. A log with commands of a version is therefore always in a directory that older

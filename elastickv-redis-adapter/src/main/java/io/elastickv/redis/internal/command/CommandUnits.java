@@ -7,7 +7,7 @@ import java.util.concurrent.ScheduledExecutorService;
 
 /**
  * Runs consecutive commands of a connection together, with the same replies and effects as if the commands had run one
- * after another (ADR 0063). Thread-safe.
+ * after another (ADR 0059). Thread-safe.
  */
 public final class CommandUnits {
 

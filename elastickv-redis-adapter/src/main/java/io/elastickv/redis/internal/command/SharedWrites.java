@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets small writes of different connections to the same collection share one request to the leader (ADR 0065).
+ * Lets small writes of different connections to the same collection share one request to the leader (ADR 0059).
  * Thread-safe.
  *
  * <p>A write starts at once if no request for its key is running. Otherwise the write waits, and all waiting writes

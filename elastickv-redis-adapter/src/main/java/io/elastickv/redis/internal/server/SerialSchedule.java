@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.function.Predicate;
 
 /**
- * Makes the commands of a connection take effect in the client's order, across keys and shards (ADR 0063).
+ * Makes the commands of a connection take effect in the client's order, across keys and shards (ADR 0059).
  *
  * <p>A <em>unit</em> is one command, or several consecutive commands that run as one operation. Only one unit of a
  * connection runs at a time. If a unit of several commands fails without any effect, its commands run again one by one.

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the background writes of one cache, which are the writes whose callers do not wait for the result (ADR 0052).
+ * Applies the background writes of one cache, which are the writes whose callers do not wait for the result (ADR 0037).
  * Thread-safe.
  *
  * <p>The writes of one key are applied in order. If a write is still queued when the same key is written again, the new

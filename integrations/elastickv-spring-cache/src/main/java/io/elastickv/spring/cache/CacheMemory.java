@@ -24,7 +24,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 
 /**
- * Keeps each cache within its size limit in bytes, and prevents the caches from filling a node's memory (ADR 0052).
+ * Keeps each cache within its size limit in bytes, and prevents the caches from filling a node's memory (ADR 0037).
  * Thread-safe.
  *
  * <p>A background check measures the nodes and the caches, and evicts entries if necessary. The check then grants a

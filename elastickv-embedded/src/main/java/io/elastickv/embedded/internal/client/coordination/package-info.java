@@ -1,4 +1,4 @@
-/** The calling node's side of locks, semaphores, latches, elections and ephemeral entries (ADR 0032, ADR 0045). */
+/** The calling node's side of locks, semaphores, latches, elections and ephemeral entries (ADR 0032). */
 @NullMarked
 package io.elastickv.embedded.internal.client.coordination;
 

@@ -29,7 +29,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets callers wait until keys change (ADR 0058). Thread-safe.
+ * Lets callers wait until keys change (ADR 0057). Thread-safe.
  *
  * <p>For each shard, the node keeps one <em>wait set</em> at the shard's leader, and one poll that the leader answers
  * when a key of the wait set changes. Each key is sent to the leader only once, so the cost of idle waiting does not

@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes the pages that collections no longer need, on the shards that this node leads (ADR 0058). Deleting a
+ * Removes the pages that collections no longer need, on the shards that this node leads (ADR 0057). Deleting a
  * collection removes only its head, so the sweeper looks for owner records whose head is gone. Thread-safe.
  *
  * <p>The sweeper works in rounds, each of which checks a limited number of collections for unused pages. A round starts

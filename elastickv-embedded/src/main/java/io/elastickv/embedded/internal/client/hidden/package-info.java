@@ -1,4 +1,4 @@
-/** Hidden entries, waiting for changes, and the removal of unused pages of collections (ADR 0058). */
+/** Hidden entries, waiting for changes, and the removal of unused pages of collections (ADR 0057). */
 @NullMarked
 package io.elastickv.embedded.internal.client.hidden;
 

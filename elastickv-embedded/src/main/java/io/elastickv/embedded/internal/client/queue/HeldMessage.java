@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A message that a listener holds, from the receive until the message is acknowledged, rejected or returned (ADR 0070).
+ * A message that a listener holds, from the receive until the message is acknowledged, rejected or returned (ADR 0062).
  * This class keeps the message hidden from other consumers, and decides how the delivery ends. Thread-safe.
  */
 final class HeldMessage<T> implements StoreMessage.Holder {

@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets code that reads many keys one after another get by with a few requests (ADR 0074).
+ * Lets code that reads many keys one after another get by with a few requests (ADR 0060).
  *
  * <p>After a few ordinary reads, a read no longer waits for the key's shard, but returns a guess. The guess is normally
  * the entry in this node's replica. The guessed keys are later fetched together into the attempt's snapshot. If all

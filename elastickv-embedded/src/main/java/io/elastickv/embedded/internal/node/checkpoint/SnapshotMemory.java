@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Divides a node's free memory among the snapshots that the node is fetching and loading (ADR 0069). Thread-safe.
+ * Divides a node's free memory among the snapshots that the node is fetching and loading (ADR 0008). Thread-safe.
  *
  * <ul>
  *   <li>A snapshot that fits below the node's limit is loaded beside the replica's old state.

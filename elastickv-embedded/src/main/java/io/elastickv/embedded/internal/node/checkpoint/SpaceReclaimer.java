@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Decides how a node releases the disk space of data that has been deleted (ADR 0040). The {@link Checkpointer} carries
+ * Decides how a node releases the disk space of data that has been deleted (ADR 0008). The {@link Checkpointer} carries
  * out the steps.
  *
  * <p>A replica starts to reclaim disk space in two cases:

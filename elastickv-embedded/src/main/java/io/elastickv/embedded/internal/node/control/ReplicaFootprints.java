@@ -19,7 +19,7 @@ import java.util.WeakHashMap;
  * <p>The memory estimate for a new replica is the largest size that the shard had during the part of the log that the
  * replica must replay. For example, suppose that deletions shrink a shard from 100 MB to 10 MB. A new replica still
  * needs 100 MB, at least until a new checkpoint lets it skip the deleted data. A shard therefore writes a checkpoint
- * soon after shrinking (ADR 0040).
+ * soon after shrinking (ADR 0008).
  *
  * <p>This class is thread-safe.
  */

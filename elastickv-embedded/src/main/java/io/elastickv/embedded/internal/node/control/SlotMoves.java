@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes the steps that merge two neighboring shards (ADR 0016 and 0041). Thread-safe and non-blocking.
+ * Executes the steps that merge two neighboring shards (ADR 0041). Thread-safe and non-blocking.
  *
  * <p>A merge moves slots from the source shard to the target shard. The source is the shard with the higher slot
  * numbers. Each step reads or changes one of the two shards, and runs on that shard's leader. Every step is idempotent,

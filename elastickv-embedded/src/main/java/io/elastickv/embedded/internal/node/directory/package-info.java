@@ -1,6 +1,6 @@
 /**
  * Manages a node's data directory, including the directory's identity and the small text files in it. This package also
- * tracks which data directory each member of the cluster currently uses (ADR 0006).
+ * tracks which data directory each member of the cluster currently uses (ADR 0005).
  */
 @NullMarked
 package io.elastickv.embedded.internal.node.directory;

@@ -186,7 +186,7 @@ public final class ShardRecovery {
     /**
      * Returns the Raft term and vote with which every replica of a newly split-off shard starts. The vote goes to the
      * first voter in {@code initial}, because the split makes that voter the leader of the first term without an
-     * election (ADR 0017).
+     * election (ADR 0013).
      */
     private static HardState initialVote(Configuration initial) {
         return new HardState(SplitHost.FIRST_TERM, initial.voters().get(0));

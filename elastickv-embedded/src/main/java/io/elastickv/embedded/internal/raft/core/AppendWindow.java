@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.raft.core;
 
 /**
  * Tracks the append requests that are in flight to one follower, and decides whether another request may be sent (ADR
- * 0034).
+ * 0010).
  *
  * <p>The leader has two connections to a follower. Small append requests use the fast connection, and large requests
  * use the bulk connection. Each connection preserves order, but a message on one connection can overtake a message on

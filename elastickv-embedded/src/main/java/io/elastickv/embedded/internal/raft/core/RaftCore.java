@@ -214,7 +214,7 @@ public final class RaftCore {
      *
      * <p>After an operator has accepted data loss, a new leader may lack committed entries. Such a leader appends this
      * command as its first entry, in place of Raft's usual no-op entry. The state machine thus learns of the loss
-     * before it applies any new command (ADR 0033).
+     * before it applies any new command (ADR 0019).
      *
      * @param marker creates the command that records the data loss, given the wall-clock time. The function returns an
      *     empty {@code Optional} if a member of the group does not support the command.
@@ -282,7 +282,7 @@ public final class RaftCore {
     /**
      * Makes this member the first leader of a group that a shard split has created, without an election. Skipping the
      * election is safe because all members of the new group start in the same term, having already voted for the same
-     * member. No other member can therefore be elected in that term (ADR 0017).
+     * member. No other member can therefore be elected in that term (ADR 0013).
      *
      * <p>Do not call this method after this member has restarted, because the member could become the leader of the
      * same term twice. Before the restart, the member may have led the group's first term and sent entries to the

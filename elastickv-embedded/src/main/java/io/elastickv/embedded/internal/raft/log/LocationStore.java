@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores the encoded {@link EntryLocations} of all groups of a log. With these locations, a reader fetches only the
- * entries of its own group instead of scanning the entries of all groups (ADR 0040).
+ * entries of its own group instead of scanning the entries of all groups (ADR 0008).
  *
  * <p>For a large log, the locations (offsets and lengths) of all entries do not fit on a small heap. The locations are
  * therefore collected in blocks called pages. Only the newest pages stay on the heap, and older pages are moved to a

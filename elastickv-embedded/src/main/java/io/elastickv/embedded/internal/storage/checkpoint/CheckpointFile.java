@@ -8,7 +8,7 @@ package io.elastickv.embedded.internal.storage.checkpoint;
  *
  * <p>Bucket files from different replicas can differ even if they cover the same slots at the same log index. The files
  * include internal entries that store recent changes for watches, and each replica packs those changes into entries in
- * its own way (ADR 0046).
+ * its own way (ADR 0030).
  *
  * @param kind the type of the file's contents
  * @param number the number from which the file's name is derived; each replica numbers its files independently

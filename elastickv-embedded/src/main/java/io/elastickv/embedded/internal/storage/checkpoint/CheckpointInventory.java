@@ -52,7 +52,7 @@ final class CheckpointInventory {
      *
      * <p>A file that was merely downloaded from another replica must not be reused, even if it is intact. Data files
      * include the recent changes that are stored for watches, and each replica packs those changes into entries in its
-     * own way (ADR 0046). A checkpoint that combined the files of two replicas could therefore be inconsistent.
+     * own way (ADR 0030). A checkpoint that combined the files of two replicas could therefore be inconsistent.
      */
     private final Set<Long> trusted = ConcurrentHashMap.newKeySet();
 
