@@ -1,5 +1,6 @@
 package io.elastickv.embedded;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -29,12 +30,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests how requests wait at the leader for the keys of transactions. */
+/** Tests how requests wait at the leader for the keys of transactions. The class runs alone, because a starved leader can lose its wait queue in an election. */
+@Tag("alone")
 final class WaitQueuesIT extends ServicesFixture {
-    /** Half of the time that the leader's last answer has for reaching the caller before the deadline. */
-    private static final Duration STALL = Duration.ofMillis(125);
-
-    private static final int MAX_RUNS = 5;
 
     /**
      * A transaction that has prepared a write of 100 to a key, and that commits when {@code close} is called.
@@ -77,10 +75,7 @@ final class WaitQueuesIT extends ServicesFixture {
 
     @Test
     void blockedWritesAreAppliedInArrivalOrderAfterSeveralAttempts() {
-        checkUndisturbed("order", this::assertArrivalOrder);
-    }
-
-    private void assertArrivalOrder(Bytes key) {
+        Bytes key = b("order");
         List<CompletableFuture<Long>> increments = new ArrayList<>();
         try (Prepared unused = new Prepared(key)) {
             for (ElastickvNode through : allNodes()) {
@@ -93,61 +88,9 @@ final class WaitQueuesIT extends ServicesFixture {
         assertThat(increments).extracting(CompletableFuture::join).containsExactly(101L, 102L, 103L, 104L);
     }
 
-    /**
-     * Runs a check that holds only while the key's shard keeps its leader and answers promptly. An election discards
-     * the wait queue, and a stall can cost a request its place or its last answer. A failed check is repeated with a
-     * new key only if one of these causes was observed. The test never passes without a successful check.
-     */
-    private void checkUndisturbed(String name, Consumer<Bytes> check) {
-        for (int run = 1; ; run++) {
-            Bytes key = b("{" + name + "}" + run);
-            long term = termOf(key);
-            AtomicBoolean running = new AtomicBoolean(true);
-            CompletableFuture<Boolean> stalled = inThread(() -> readsStall(b("{" + name + "}probe"), running));
-            try {
-                check.accept(key);
-                return;
-            } catch (AssertionError failure) {
-                running.set(false);
-                boolean disturbed = stalled.join() || termOf(key) != term;
-                if (!disturbed || run == MAX_RUNS) {
-                    throw failure;
-                }
-            } finally {
-                running.set(false);
-            }
-        }
-    }
-
-    /** Reads an unlocked key through all nodes while {@code running} is set, and returns whether the reads stalled. */
-    private boolean readsStall(Bytes key, AtomicBoolean running) {
-        long previousNanos = System.nanoTime();
-        while (running.get()) {
-            allNodes().forEach(through -> assertThat(through.store().get(key)).isEmpty());
-            long nowNanos = System.nanoTime();
-            if (nowNanos - previousNanos > STALL.toNanos()) {
-                return true;
-            }
-            previousNanos = nowNanos;
-        }
-        return false;
-    }
-
-    /** Returns the highest term of the key's shard that any member knows. */
-    private long termOf(Bytes key) {
-        return cluster.running().stream()
-                .mapToLong(
-                        member -> member.cluster().shardOfSlot(KeySlot.of(key)).term())
-                .max()
-                .orElseThrow();
-    }
-
     @Test
     void aWriteThatTimesOutWhileWaitingIsNotAppliedAndLeavesNothingInTheLog() {
-        checkUndisturbed("timeout", this::assertTimedOutWritesAreNotApplied);
-    }
-
-    private void assertTimedOutWritesAreNotApplied(Bytes key) {
+        Bytes key = b("timeout");
         Bytes value = Bytes.copyOf(new byte[1 << 20]);
         long logBytes = node.metrics().logBytes();
         try (Prepared unused = new Prepared(key)) {
