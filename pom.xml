@@ -39,6 +39,7 @@
     <modules>
         <module>elastickv-bom</module>
         <module>elastickv-api</module>
+        <module>elastickv-embedded/parent</module>
         <module>elastickv-embedded</module>
         <module>elastickv-redis-adapter</module>
         <module>elastickv-jgroups-raft</module>
@@ -141,9 +142,6 @@
         <!-- Only the modules that depend on JDK internals repeat their unit tests on a newer JDK. -->
         <newer.jdk.skip>true</newer.jdk.skip>
         <test.groups/>
-        <!-- Simulation tests run on virtual time, so other load on the CPU cannot affect their results. -->
-        <simulation.groups>simulation</simulation.groups>
-        <simulation.forks>2</simulation.forks>
         <test.excludedGroups>soak,extended</test.excludedGroups>
         <test.timeoutSeconds>1200</test.timeoutSeconds>
         <!-- The number of processes that run the unit tests. Each process chooses ports from its own range, and
@@ -168,6 +166,13 @@
             <dependency>
                 <groupId>io.elastickv</groupId>
                 <artifactId>elastickv-embedded</artifactId>
+                <version>${project.version}</version>
+                <type>test-jar</type>
+                <scope>test</scope>
+            </dependency>
+            <dependency>
+                <groupId>io.elastickv</groupId>
+                <artifactId>elastickv-embedded-test-support</artifactId>
                 <version>${project.version}</version>
                 <type>test-jar</type>
                 <scope>test</scope>
@@ -597,6 +602,11 @@
                     <artifactId>maven-antrun-plugin</artifactId>
                     <version>3.2.0</version>
                 </plugin>
+                <plugin>
+                    <groupId>org.codehaus.mojo</groupId>
+                    <artifactId>build-helper-maven-plugin</artifactId>
+                    <version>3.6.1</version>
+                </plugin>
             </plugins>
         </pluginManagement>
 
@@ -813,7 +823,6 @@
             <id>soak</id>
             <properties>
                 <test.groups>soak</test.groups>
-                <simulation.groups>soak &amp; simulation</simulation.groups>
                 <test.excludedGroups/>
                 <it.jvmFlags/>
                 <test.timeoutSeconds>14400</test.timeoutSeconds>

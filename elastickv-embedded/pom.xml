@@ -16,9 +16,7 @@
 
     <properties>
         <module.name>io.elastickv.embedded</module.name>
-        <!-- Most unit tests of this module use one thread, and most integration tests wait for half of their time. -->
         <test.forks>2</test.forks>
-        <it.forks>3</it.forks>
         <newer.jdk.skip>false</newer.jdk.skip>
     </properties>
 
@@ -26,6 +24,19 @@
         <dependency>
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-api</artifactId>
+        </dependency>
+        <!-- The layers are optional, because the jar contains their classes (ADR 0080). -->
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-embedded-placement</artifactId>
+            <version>${project.version}</version>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-embedded-services</artifactId>
+            <version>${project.version}</version>
+            <optional>true</optional>
         </dependency>
         <!-- This dependency is optional, because the jar contains a relocated copy of it (ADR 0025). -->
         <dependency>
@@ -51,51 +62,31 @@
             <groupId>org.jctools</groupId>
             <artifactId>jctools-core</artifactId>
         </dependency>
-        <!-- UpgradeFromReleaseIT compiles and runs the previous release, which depends on this library. -->
         <dependency>
-            <groupId>org.jgroups</groupId>
-            <artifactId>jgroups-raft</artifactId>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-embedded-base</artifactId>
+            <version>${project.version}</version>
+            <type>test-jar</type>
             <scope>test</scope>
         </dependency>
         <dependency>
-            <groupId>com.google.guava</groupId>
-            <artifactId>guava-testlib</artifactId>
-            <version>${guava-testlib.version}</version>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-embedded-raft</artifactId>
+            <version>${project.version}</version>
+            <type>test-jar</type>
             <scope>test</scope>
-            <!-- Hamcrest is excluded, because Awaitility depends on a newer version. -->
-            <exclusions>
-                <exclusion>
-                    <groupId>org.hamcrest</groupId>
-                    <artifactId>hamcrest-core</artifactId>
-                </exclusion>
-            </exclusions>
         </dependency>
         <dependency>
-            <groupId>org.reactivestreams</groupId>
-            <artifactId>reactive-streams-tck-flow</artifactId>
-            <version>${reactive-streams.version}</version>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-embedded-net</artifactId>
+            <version>${project.version}</version>
+            <type>test-jar</type>
             <scope>test</scope>
-            <!-- JUnit runs the tests of this TCK, so only the assertions of TestNG are needed. -->
-            <exclusions>
-                <exclusion>
-                    <groupId>com.google.inject</groupId>
-                    <artifactId>guice</artifactId>
-                </exclusion>
-                <exclusion>
-                    <groupId>org.apache.ant</groupId>
-                    <artifactId>ant</artifactId>
-                </exclusion>
-                <exclusion>
-                    <groupId>junit</groupId>
-                    <artifactId>junit</artifactId>
-                </exclusion>
-            </exclusions>
         </dependency>
     </dependencies>
 
     <build>
         <plugins>
-            <!-- Two JGroups resources contain class names, and shading does not rewrite the contents of resources. -->
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-antrun-plugin</artifactId>
@@ -107,6 +98,24 @@
                         </goals>
                         <configuration>
                             <target>
+                                <!-- Copies the layers here, so that other modules see the whole library even in a
+                                     build that packages no jar. -->
+                                <sync todir="${project.build.outputDirectory}" granularity="0">
+                                    <fileset dir="base/target/classes"/>
+                                    <fileset dir="raft/target/classes"/>
+                                    <fileset dir="net/target/classes"/>
+                                    <fileset dir="state/target/classes"/>
+                                    <fileset dir="placement/target/classes"/>
+                                    <fileset dir="routing/target/classes"/>
+                                    <fileset dir="services/target/classes"/>
+                                    <preserveintarget includes="META-INF/**,io/elastickv/embedded/*">
+                                        <include name="io/elastickv/embedded/internal/engine/**"/>
+                                        <include name="io/elastickv/embedded/internal/memory/**"/>
+                                        <include name="io/elastickv/embedded/internal/node/**"/>
+                                        <include name="io/elastickv/embedded/internal/shaded/**"/>
+                                    </preserveintarget>
+                                </sync>
+                                <!-- Two JGroups resources contain class names, which shading does not rewrite. -->
                                 <copy todir="${project.build.outputDirectory}/io/elastickv/embedded/internal/shaded" overwrite="true" encoding="ISO-8859-1">
                                     <zipfileset src="${org.jgroups:jgroups:jar}" includes="jg-*,JGROUPS_VERSION.properties,LICENSE"/>
                                     <filterchain>
@@ -173,32 +182,6 @@
             </plugin>
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
-                <artifactId>maven-surefire-plugin</artifactId>
-                <executions>
-                    <execution>
-                        <id>default-test</id>
-                        <configuration>
-                            <excludedGroups>${test.excludedGroups},simulation</excludedGroups>
-                        </configuration>
-                    </execution>
-                    <execution>
-                        <id>simulation</id>
-                        <goals>
-                            <goal>test</goal>
-                        </goals>
-                        <configuration>
-                            <groups>${simulation.groups}</groups>
-                            <forkCount>${simulation.forks}</forkCount>
-                            <!-- This order runs the longest tests first, so that both test processes finish at
-                                 about the same time. -->
-                            <runOrder>reversealphabetical</runOrder>
-                            <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-                        </configuration>
-                    </execution>
-                </executions>
-            </plugin>
-            <plugin>
-                <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-jar-plugin</artifactId>
                 <configuration>
                     <!-- Always rebuilds the jar. Otherwise, the shaded jar of the previous build would be shaded
@@ -206,40 +189,15 @@
                     <forceCreation>true</forceCreation>
                 </configuration>
                 <executions>
-                    <!-- Packages LocalCluster and the related test helpers, which the tests of other modules use. -->
+                    <!-- Packages the fixtures for the tests of other modules, even if no test is compiled. -->
                     <execution>
                         <id>test-jar</id>
                         <goals>
                             <goal>test-jar</goal>
                         </goals>
                         <configuration>
-                            <skipIfEmpty>false</skipIfEmpty>
+                            <skip>false</skip>
                             <archive combine.self="override"/>
-                        </configuration>
-                    </execution>
-                </executions>
-            </plugin>
-            <plugin>
-                <groupId>org.apache.maven.plugins</groupId>
-                <artifactId>maven-failsafe-plugin</artifactId>
-                <executions>
-                    <execution>
-                        <id>default</id>
-                        <configuration>
-                            <excludedGroups>${test.excludedGroups},alone</excludedGroups>
-                        </configuration>
-                    </execution>
-                    <!-- Tests whose processes keep all CPUs busy run alone. Beside other tests they would take
-                         several times as long, and they would starve the other tests. -->
-                    <execution>
-                        <id>alone</id>
-                        <goals>
-                            <goal>integration-test</goal>
-                            <goal>verify</goal>
-                        </goals>
-                        <configuration>
-                            <groups>alone</groups>
-                            <forkCount>1</forkCount>
                         </configuration>
                     </execution>
                 </executions>
@@ -248,13 +206,36 @@
     </build>
 
     <profiles>
-        <!-- The soak tests keep the CPUs busy, so fewer of them run at the same time. -->
+        <!-- Adds the sources of the layers to the source jar. -->
         <profile>
-            <id>soak</id>
-            <properties>
-                <test.forks>1</test.forks>
-                <it.forks>2</it.forks>
-            </properties>
+            <id>release</id>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.codehaus.mojo</groupId>
+                        <artifactId>build-helper-maven-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <phase>prepare-package</phase>
+                                <goals>
+                                    <goal>add-source</goal>
+                                </goals>
+                                <configuration>
+                                    <sources>
+                                        <source>base/src/main/java</source>
+                                        <source>raft/src/main/java</source>
+                                        <source>net/src/main/java</source>
+                                        <source>state/src/main/java</source>
+                                        <source>placement/src/main/java</source>
+                                        <source>routing/src/main/java</source>
+                                        <source>services/src/main/java</source>
+                                    </sources>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
         </profile>
     </profiles>
 </project>

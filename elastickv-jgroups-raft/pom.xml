@@ -43,7 +43,14 @@
         </dependency>
         <dependency>
             <groupId>io.elastickv</groupId>
-            <artifactId>elastickv-embedded</artifactId>
+            <artifactId>elastickv-embedded-test-support</artifactId>
+            <type>test-jar</type>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-embedded-cluster-tests</artifactId>
+            <version>${project.version}</version>
             <type>test-jar</type>
             <scope>test</scope>
         </dependency>
@@ -131,31 +138,31 @@
                 <artifactId>maven-failsafe-plugin</artifactId>
                 <configuration>
                     <dependenciesToScan>
-                        <dependency>io.elastickv:elastickv-embedded</dependency>
+                        <dependency>io.elastickv:elastickv-embedded-cluster-tests</dependency>
                     </dependenciesToScan>
                     <includes>
                         <include>io/elastickv/jgroupsraft/**/*IT.java</include>
-                        <include>io/elastickv/embedded/AnyPortIT.java</include>
-                        <include>io/elastickv/embedded/BackupIT.java</include>
-                        <include>io/elastickv/embedded/ClockIT.java</include>
-                        <include>io/elastickv/embedded/CoordinationIT.java</include>
-                        <include>io/elastickv/embedded/DirectoryIT.java</include>
-                        <include>io/elastickv/embedded/DirectoryOwnerIT.java</include>
-                        <include>io/elastickv/embedded/ExecutorIT.java</include>
-                        <include>io/elastickv/embedded/FunctionsIT.java</include>
-                        <include>io/elastickv/embedded/HiddenEntriesIT.java</include>
-                        <include>io/elastickv/embedded/InventoryIT.java</include>
-                        <include>io/elastickv/embedded/JdkContractsIT.java</include>
-                        <include>io/elastickv/embedded/MapsIT.java</include>
-                        <include>io/elastickv/embedded/NodeStatisticsIT.java</include>
-                        <include>io/elastickv/embedded/OffHeapRangesIT.java</include>
-                        <include>io/elastickv/embedded/OffHeapStoreIT.java</include>
-                        <include>io/elastickv/embedded/QueueJobsIT.java</include>
-                        <include>io/elastickv/embedded/SessionsIT.java</include>
-                        <include>io/elastickv/embedded/SnapshotMemoryIT.java</include>
-                        <include>io/elastickv/embedded/TransactionsIT.java</include>
-                        <include>io/elastickv/embedded/WaitQueuesIT.java</include>
-                        <include>io/elastickv/embedded/WatchIT.java</include>
+                        <include>io/elastickv/embedded/it/node/AnyPortIT.java</include>
+                        <include>io/elastickv/embedded/it/node/BackupIT.java</include>
+                        <include>io/elastickv/embedded/it/fault/ClockIT.java</include>
+                        <include>io/elastickv/embedded/it/lock/CoordinationIT.java</include>
+                        <include>io/elastickv/embedded/it/node/DirectoryIT.java</include>
+                        <include>io/elastickv/embedded/it/node/DirectoryOwnerIT.java</include>
+                        <include>io/elastickv/embedded/it/transaction/ExecutorIT.java</include>
+                        <include>io/elastickv/embedded/it/transaction/FunctionsIT.java</include>
+                        <include>io/elastickv/embedded/it/store/HiddenEntriesIT.java</include>
+                        <include>io/elastickv/embedded/it/store/InventoryIT.java</include>
+                        <include>io/elastickv/embedded/it/store/JdkContractsIT.java</include>
+                        <include>io/elastickv/embedded/it/store/MapsIT.java</include>
+                        <include>io/elastickv/embedded/it/node/NodeStatisticsIT.java</include>
+                        <include>io/elastickv/embedded/it/store/OffHeapRangesIT.java</include>
+                        <include>io/elastickv/embedded/it/store/OffHeapStoreIT.java</include>
+                        <include>io/elastickv/embedded/it/queue/QueueJobsIT.java</include>
+                        <include>io/elastickv/embedded/it/lock/SessionsIT.java</include>
+                        <include>io/elastickv/embedded/it/fault/SnapshotMemoryIT.java</include>
+                        <include>io/elastickv/embedded/it/transaction/TransactionsIT.java</include>
+                        <include>io/elastickv/embedded/it/transaction/WaitQueuesIT.java</include>
+                        <include>io/elastickv/embedded/it/watch/WatchIT.java</include>
                     </includes>
                 </configuration>
             </plugin>
@@ -173,32 +180,32 @@
                         <artifactId>maven-failsafe-plugin</artifactId>
                         <configuration>
                             <includes combine.children="append">
-                                <include>io/elastickv/embedded/BackpressureIT.java</include>
-                                <include>io/elastickv/embedded/CallbackExecutorIT.java</include>
-                                <include>io/elastickv/embedded/CheckpointIT.java</include>
-                                <include>io/elastickv/embedded/CommitProtocolIT.java</include>
-                                <include>io/elastickv/embedded/ConcurrentSnapshotsIT.java</include>
-                                <include>io/elastickv/embedded/CorruptionMatrixIT.java</include>
-                                <include>io/elastickv/embedded/DiskFullIT.java</include>
-                                <include>io/elastickv/embedded/DiskSpaceIT.java</include>
-                                <include>io/elastickv/embedded/EvictionOrderIT.java</include>
-                                <include>io/elastickv/embedded/ExecutorLimitsIT.java</include>
-                                <include>io/elastickv/embedded/FaultsIT.java</include>
-                                <include>io/elastickv/embedded/FullNodeRemovalIT.java</include>
-                                <include>io/elastickv/embedded/HeapRangesIT.java</include>
-                                <include>io/elastickv/embedded/HeapStoreIT.java</include>
-                                <include>io/elastickv/embedded/LinearizabilityIT.java</include>
-                                <include>io/elastickv/embedded/LockOutageIT.java</include>
-                                <include>io/elastickv/embedded/QueueIT.java</include>
-                                <include>io/elastickv/embedded/ReplicationSafetyIT.java</include>
-                                <include>io/elastickv/embedded/ServicesChaosIT.java</include>
-                                <include>io/elastickv/embedded/SnapshotSafetyIT.java</include>
-                                <include>io/elastickv/embedded/TopicsOnClusterIT.java</include>
-                                <include>io/elastickv/embedded/TransactionReadsIT.java</include>
-                                <include>io/elastickv/embedded/WatchHistoryIT.java</include>
-                                <include>io/elastickv/embedded/WatchListenerIT.java</include>
-                                <include>io/elastickv/embedded/WatchPreviousValuesIT.java</include>
-                                <include>io/elastickv/embedded/WatchStartIT.java</include>
+                                <include>io/elastickv/embedded/it/store/BackpressureIT.java</include>
+                                <include>io/elastickv/embedded/it/store/CallbackExecutorIT.java</include>
+                                <include>io/elastickv/embedded/it/node/CheckpointIT.java</include>
+                                <include>io/elastickv/embedded/it/transaction/CommitProtocolIT.java</include>
+                                <include>io/elastickv/embedded/it/transaction/ConcurrentSnapshotsIT.java</include>
+                                <include>io/elastickv/embedded/it/fault/CorruptionMatrixIT.java</include>
+                                <include>io/elastickv/embedded/it/fault/DiskFullIT.java</include>
+                                <include>io/elastickv/embedded/it/node/DiskSpaceIT.java</include>
+                                <include>io/elastickv/embedded/it/store/EvictionOrderIT.java</include>
+                                <include>io/elastickv/embedded/it/transaction/ExecutorLimitsIT.java</include>
+                                <include>io/elastickv/embedded/it/fault/FaultsIT.java</include>
+                                <include>io/elastickv/embedded/it/fault/FullNodeRemovalIT.java</include>
+                                <include>io/elastickv/embedded/it/store/HeapRangesIT.java</include>
+                                <include>io/elastickv/embedded/it/store/HeapStoreIT.java</include>
+                                <include>io/elastickv/embedded/it/fault/LinearizabilityIT.java</include>
+                                <include>io/elastickv/embedded/it/lock/LockOutageIT.java</include>
+                                <include>io/elastickv/embedded/it/queue/QueueIT.java</include>
+                                <include>io/elastickv/embedded/it/fault/ReplicationSafetyIT.java</include>
+                                <include>io/elastickv/embedded/it/fault/ServicesChaosIT.java</include>
+                                <include>io/elastickv/embedded/it/fault/SnapshotSafetyIT.java</include>
+                                <include>io/elastickv/embedded/it/queue/TopicsOnClusterIT.java</include>
+                                <include>io/elastickv/embedded/it/transaction/TransactionReadsIT.java</include>
+                                <include>io/elastickv/embedded/it/watch/WatchHistoryIT.java</include>
+                                <include>io/elastickv/embedded/it/watch/WatchListenerIT.java</include>
+                                <include>io/elastickv/embedded/it/watch/WatchPreviousValuesIT.java</include>
+                                <include>io/elastickv/embedded/it/watch/WatchStartIT.java</include>
                             </includes>
                         </configuration>
                     </plugin>

@@ -68,7 +68,7 @@
         </dependency>
         <dependency>
             <groupId>io.elastickv</groupId>
-            <artifactId>elastickv-embedded</artifactId>
+            <artifactId>elastickv-embedded-test-support</artifactId>
             <type>test-jar</type>
             <scope>test</scope>
         </dependency>

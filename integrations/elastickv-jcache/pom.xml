@@ -72,11 +72,10 @@
         <dependency>
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-embedded</artifactId>
-            <scope>test</scope>
         </dependency>
         <dependency>
             <groupId>io.elastickv</groupId>
-            <artifactId>elastickv-embedded</artifactId>
+            <artifactId>elastickv-embedded-test-support</artifactId>
             <type>test-jar</type>
             <scope>test</scope>
         </dependency>

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A cluster of three nodes in this process. */
-final class BenchmarkCluster implements AutoCloseable {
+public final class BenchmarkCluster implements AutoCloseable {
 
     private static final int NODES = 3;
     private static final int FIRST_PORT = 10_000;
@@ -41,7 +41,7 @@ final class BenchmarkCluster implements AutoCloseable {
      * @param loops the number of event loops per node, or null for the node's default
      * @param checkpointBytes the minimum log size of a shard that triggers a checkpoint, or null for the node's default
      */
-    record Settings(
+    public record Settings(
             int shards,
             Durability durability,
             StorageEngine storage,
@@ -63,7 +63,7 @@ final class BenchmarkCluster implements AutoCloseable {
             return new Settings(shards, durability, storage, loops, checkpointBytes, encryption, build);
         }
 
-        Settings with(OtherBuild other) {
+        public Settings with(OtherBuild other) {
             return new Settings(shards, durability, storage, loops, checkpointBytes, tls, other);
         }
     }
@@ -82,7 +82,7 @@ final class BenchmarkCluster implements AutoCloseable {
     }
 
     /** Starts the nodes on free ports, with their directories under {@code data}, and waits until they are ready. */
-    static BenchmarkCluster start(Settings settings, Path data) throws IOException {
+    public static BenchmarkCluster start(Settings settings, Path data) throws IOException {
         return start(settings, data, UnaryOperator.identity());
     }
 
@@ -181,7 +181,7 @@ final class BenchmarkCluster implements AutoCloseable {
     }
 
     /** Returns the number of nodes, including stopped nodes. */
-    int size() {
+    public int size() {
         return NODES;
     }
 
@@ -196,7 +196,7 @@ final class BenchmarkCluster implements AutoCloseable {
     }
 
     /** Returns node {@code i}, which must be running. */
-    ElastickvNode node(int i) {
+    public ElastickvNode node(int i) {
         ElastickvNode node = nodes[i];
         if (node == null) {
             throw new IllegalStateException(nameOf(i) + " does not run");
@@ -205,17 +205,17 @@ final class BenchmarkCluster implements AutoCloseable {
     }
 
     /** Returns all nodes, which must be running. */
-    List<ElastickvNode> nodes() {
+    public List<ElastickvNode> nodes() {
         return IntStream.range(0, NODES).mapToObj(this::node).toList();
     }
 
     /** Returns the node for a caller or an operation, so that consecutive numbers are spread over all nodes. */
-    ElastickvNode nodeFor(long number) {
+    public ElastickvNode nodeFor(long number) {
         return node((int) (number % NODES));
     }
 
     /** Returns the store of node {@code i}, which must be running. */
-    AsyncKeyValueStore store(int i) {
+    public AsyncKeyValueStore store(int i) {
         return node(i).asyncStore();
     }
 
@@ -242,7 +242,7 @@ final class BenchmarkCluster implements AutoCloseable {
      * Returns, for each key, the index of the node that currently leads the key's shard. If the shard has no running
      * leader, the index of any running node is used.
      */
-    int[] leaders(Bytes[] keys) {
+    public int[] leaders(Bytes[] keys) {
         int some = 0;
         while (nodes[some] == null) {
             some++;

@@ -1,5 +1,16 @@
 package io.elastickv.benchmarks;
 
+import io.elastickv.benchmarks.elastic.ElasticCommand;
+import io.elastickv.benchmarks.elastic.HotShardRun;
+import io.elastickv.benchmarks.measure.ProcessUsage;
+import io.elastickv.benchmarks.measure.Turns;
+import io.elastickv.benchmarks.service.ContentionRun;
+import io.elastickv.benchmarks.service.NearCacheCommand;
+import io.elastickv.benchmarks.service.ServicesRun;
+import io.elastickv.benchmarks.storage.StorageCommand;
+import io.elastickv.benchmarks.storage.StorageLimitsCommand;
+import io.elastickv.benchmarks.storage.StorageLimitsRun;
+import io.elastickv.benchmarks.storage.StorageRow;
 import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.LoadSpreading;
 import io.elastickv.embedded.StorageEngine;
@@ -48,7 +59,7 @@ public final class BenchmarkMain implements Callable<Integer> {
     private static final int CONTENTION_ROUNDS = 3;
     private static final int CONTENTION_SECONDS = 2;
     private static final int CONTENTION_WARMUP_SECONDS = 6;
-    static final int MAX_KEYS = 50_000_000;
+    public static final int MAX_KEYS = 50_000_000;
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -367,14 +378,14 @@ public final class BenchmarkMain implements Callable<Integer> {
         check(spec, option, value, least, most);
     }
 
-    static void check(CommandSpec spec, String option, int value, int least, int most) {
+    public static void check(CommandSpec spec, String option, int value, int least, int most) {
         if (value < least || value > most) {
             throw new ParameterException(
                     spec.commandLine(), option + " " + value + ": must be within " + least + "-" + most);
         }
     }
 
-    static void remove(Path directory) {
+    public static void remove(Path directory) {
         try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.deleteIfExists(file);

@@ -1,7 +1,10 @@
 package io.elastickv.benchmarks;
 
 import io.elastickv.api.NodeMetrics;
-import io.elastickv.benchmarks.PhaseWatch.Phase;
+import io.elastickv.benchmarks.measure.ClosedLoop;
+import io.elastickv.benchmarks.measure.PhaseWatch;
+import io.elastickv.benchmarks.measure.PhaseWatch.Phase;
+import io.elastickv.benchmarks.measure.PutLoad;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -14,12 +14,12 @@ import java.util.Map;
  * <p>The new JVM touches its whole heap at startup. Any later growth of the resident memory is therefore off-heap
  * memory.
  */
-final class ChildJvm {
+public final class ChildJvm {
 
     private static final String FIGURES = "figures.tsv";
 
     /** The work of a child JVM. */
-    interface Measurement {
+    public interface Measurement {
         /** Returns the measured figures by name. The measurement may create files in {@code directory}. */
         Map<String, Double> run(Path directory) throws Exception;
     }
@@ -33,7 +33,7 @@ final class ChildJvm {
      * @param arguments the arguments of the main method, to which the temporary directory is appended
      * @throws IllegalStateException if the child fails
      */
-    static Map<String, Double> run(Class<?> main, long heapMegabytes, Path parent, Object... arguments)
+    public static Map<String, Double> run(Class<?> main, long heapMegabytes, Path parent, Object... arguments)
             throws IOException, InterruptedException {
         Path directory = Files.createTempDirectory(Files.createDirectories(parent), "elastickv-benchmark-");
         List<String> command = new ArrayList<>(List.of(
@@ -79,7 +79,7 @@ final class ChildJvm {
     }
 
     /** Runs a measurement in the child JVM, passes its figures to the parent and ends the JVM. */
-    static void serve(String[] args, Measurement measurement) {
+    public static void serve(String[] args, Measurement measurement) {
         Path directory = Path.of(args[args.length - 1]);
         int exitCode = 1;
         try {

@@ -3,6 +3,9 @@ package io.elastickv.benchmarks;
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
+import io.elastickv.benchmarks.measure.ClosedLoop;
+import io.elastickv.benchmarks.measure.Turns;
+import io.elastickv.benchmarks.measure.Workload;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,11 +15,11 @@ import java.util.concurrent.CompletableFuture;
  * Compares the put and get throughput of two clusters by measuring them alternately. Requests are spread over all
  * nodes, so most requests also cross the network.
  */
-record ComparisonRun(Turns turns, int keyCount, int valueBytes, int outstanding) {
+public record ComparisonRun(Turns turns, int keyCount, int valueBytes, int outstanding) {
     private static final Duration ADMIN_TIMEOUT = Duration.ofMinutes(1);
 
     /** Runs the comparison and returns the number of failed operations. */
-    long run(String what, BenchmarkCluster.Settings measured, BenchmarkCluster.Settings baseline, Path directory)
+    public long run(String what, BenchmarkCluster.Settings measured, BenchmarkCluster.Settings baseline, Path directory)
             throws IOException, InterruptedException {
         Bytes[] keys = Workload.keys(keyCount);
         Bytes value = Workload.value(0, valueBytes);

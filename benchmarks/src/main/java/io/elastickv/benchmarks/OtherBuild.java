@@ -12,16 +12,16 @@ import java.util.List;
  * Loads the library of another commit into this process from that commit's benchmark jar. Only the API and SLF4J
  * classes are shared with this build.
  */
-final class OtherBuild extends URLClassLoader {
+public final class OtherBuild extends URLClassLoader {
     OtherBuild(Path jar) throws IOException {
         super(new URL[] {jar.toUri().toURL()}, getPlatformClassLoader());
     }
 
     @Override
     protected Class<?> findClass(String name) throws ClassNotFoundException {
-        return name.startsWith("io.elastickv.api.") || name.startsWith("org.slf4j.")
-                ? Class.forName(name)
-                : super.findClass(name);
+        // Earlier releases have implementation classes below the API's package.
+        boolean api = name.startsWith("io.elastickv.api.") && !name.contains(".internal.");
+        return api || name.startsWith("org.slf4j.") ? Class.forName(name) : super.findClass(name);
     }
 
     boolean hasLibrary() {

@@ -1,5 +1,9 @@
 package io.elastickv.benchmarks;
 
+import io.elastickv.benchmarks.measure.CompilerClock;
+import io.elastickv.benchmarks.measure.CpuClock;
+import io.elastickv.benchmarks.measure.MarkdownTable;
+import io.elastickv.benchmarks.measure.Samples;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;

@@ -2,6 +2,7 @@ package io.elastickv.benchmarks;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ShardInfo;
+import io.elastickv.benchmarks.measure.PutLoad;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -11,8 +11,8 @@ import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
-import io.elastickv.embedded.internal.raft.CheckpointCallback;
-import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
+import io.elastickv.embedded.internal.raft.contract.CheckpointCallback;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,9 +26,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /** A cluster of one node in this process. The node never splits or merges shards on its own. */
-final class SingleNode implements AutoCloseable {
+public final class SingleNode implements AutoCloseable {
 
-    static final Duration TIMEOUT = Duration.ofMinutes(5);
+    public static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     /**
      * The time without checkpoint activity after which no further checkpoint is expected. The node checks every 100 ms
@@ -53,24 +53,24 @@ final class SingleNode implements AutoCloseable {
     }
 
     /** Starts a node with the default settings. */
-    static SingleNode start(StorageEngine engine, Path directory) throws IOException {
+    public static SingleNode start(StorageEngine engine, Path directory) throws IOException {
         return new SingleNode(Elastickv.builder(), engine, directory);
     }
 
     /** Starts a node that writes no routine checkpoints, so that their cost is not added to other measurements. */
-    static SingleNode startWithoutRoutineCheckpoints(StorageEngine engine, Path directory) throws IOException {
+    public static SingleNode startWithoutRoutineCheckpoints(StorageEngine engine, Path directory) throws IOException {
         return new SingleNode(Elastickv.builder().checkpoints(1L << 40, 1L << 40), engine, directory);
     }
 
-    ElastickvNode node() {
+    public ElastickvNode node() {
         return node;
     }
 
-    KeyValueStore store() {
+    public KeyValueStore store() {
         return node.store();
     }
 
-    DistributedMap<Bytes, Bytes> map() {
+    public DistributedMap<Bytes, Bytes> map() {
         return node.map("m", Codecs.bytes(), Codecs.bytes());
     }
 
@@ -81,7 +81,7 @@ final class SingleNode implements AutoCloseable {
     }
 
     /** Starts the closed node, and returns the number of keys as soon as every shard has answered a read. */
-    long reopen() {
+    public long reopen() {
         node = builder.start();
         node.awaitReady(TIMEOUT);
         return store().size();
@@ -94,7 +94,7 @@ final class SingleNode implements AutoCloseable {
      * <p>A replica throttles a checkpoint by pausing between writes. Each checkpoint runs on its own thread, so that
      * the pauses of different checkpoints overlap.
      */
-    long checkpoint() {
+    public long checkpoint() {
         List<CompletableFuture<Long>> sizes = new ArrayList<>();
         for (ShardInfo shard : node.cluster().shards()) {
             ShardHost host =
@@ -118,7 +118,7 @@ final class SingleNode implements AutoCloseable {
     }
 
     /** Waits until the node has finished the checkpoints that earlier operations have caused. */
-    void awaitCheckpoints() throws InterruptedException {
+    public void awaitCheckpoints() throws InterruptedException {
         long written;
         do {
             await("the end of a checkpoint", () -> node.metrics().checkpointsRunning() == 0);
@@ -128,7 +128,7 @@ final class SingleNode implements AutoCloseable {
     }
 
     /** Returns the total size of the files in the node's data directory. */
-    long diskBytes() {
+    public long diskBytes() {
         return sizeOf(directory.toFile());
     }
 
@@ -141,7 +141,7 @@ final class SingleNode implements AutoCloseable {
     }
 
     /** Polls a condition until it is true. Throws an exception that names {@code what} after {@link #TIMEOUT}. */
-    static void await(String what, BooleanSupplier condition) throws InterruptedException {
+    public static void await(String what, BooleanSupplier condition) throws InterruptedException {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - deadline > 0) {
@@ -152,7 +152,7 @@ final class SingleNode implements AutoCloseable {
     }
 
     /** Throws an exception if a count is wrong, so that a benchmark never reports the cost of a wrong result. */
-    static void expect(String what, long expected, long actual) {
+    public static void expect(String what, long expected, long actual) {
         if (actual != expected) {
             throw new IllegalStateException(what + " is " + actual + ", but must be " + expected);
         }

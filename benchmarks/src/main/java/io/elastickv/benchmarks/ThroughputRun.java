@@ -2,6 +2,10 @@ package io.elastickv.benchmarks;
 
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
+import io.elastickv.benchmarks.measure.Baselines;
+import io.elastickv.benchmarks.measure.ClosedLoop;
+import io.elastickv.benchmarks.measure.ProcessUsage;
+import io.elastickv.benchmarks.measure.Workload;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

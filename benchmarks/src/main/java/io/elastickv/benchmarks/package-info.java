@@ -1,8 +1,4 @@
-/**
- * Benchmarks of a whole cluster, whose nodes run either in this process or in child processes.
- *
- * <p>This package is large because each benchmark has its own class.
- */
+/** Benchmarks of a whole cluster, whose nodes run either in this process or in child processes. */
 @NullMarked
 package io.elastickv.benchmarks;
 

@@ -3,6 +3,9 @@ package io.elastickv.benchmarks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import io.elastickv.benchmarks.measure.Turns;
+import io.elastickv.benchmarks.service.ContentionRun;
+import io.elastickv.benchmarks.storage.StorageRow;
 import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.StorageEngine;
 import java.io.PrintWriter;

@@ -15,8 +15,6 @@
  * <p>A failed operation throws an {@link io.elastickv.api.ElastickvException}, whose subclass indicates whether a retry
  * is safe. Parameters and return values are never null unless they are annotated with {@code Nullable}. At run time,
  * this package depends neither on the implementation nor on any third-party library.
- *
- * <p>This package is large because the whole API is in this package, so that an application needs only one import.
  */
 @NullMarked
 package io.elastickv.api;

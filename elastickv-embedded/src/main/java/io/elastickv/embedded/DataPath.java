@@ -1,7 +1,7 @@
 package io.elastickv.embedded;
 
-import io.elastickv.api.internal.ConfiguredPaths;
 import io.elastickv.embedded.internal.node.directory.DataDirectory;
+import io.elastickv.embedded.internal.shared.ConfiguredPaths;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;

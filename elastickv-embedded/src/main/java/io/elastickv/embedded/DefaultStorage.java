@@ -17,7 +17,7 @@ final class DefaultStorage {
     /** Returns the off-heap engine if it works in this JVM. Otherwise, logs a warning and returns the heap engine. */
     static StorageEngine choose(String node) {
         try {
-            io.elastickv.embedded.internal.storage.engine.StorageEngine.OFF_HEAP.checkStart();
+            io.elastickv.embedded.internal.storage.engine.StorageKind.OFF_HEAP.checkStart();
             return StorageEngine.OFF_HEAP;
         } catch (StorageException e) {
             LOG.warn("node {} keeps its values on the heap. {}", node, e.getMessage());

@@ -1,9 +1,9 @@
 package io.elastickv.embedded;
 
-import io.elastickv.api.internal.Placeholders;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.directory.DataDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
+import io.elastickv.embedded.internal.shared.Placeholders;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.net.InetAddress;

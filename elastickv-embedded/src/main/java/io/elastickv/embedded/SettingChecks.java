@@ -1,7 +1,7 @@
 package io.elastickv.embedded;
 
-import io.elastickv.api.internal.Placeholders;
 import io.elastickv.embedded.internal.common.NodeNames;
+import io.elastickv.embedded.internal.shared.Placeholders;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.time.Duration;
 import java.util.List;

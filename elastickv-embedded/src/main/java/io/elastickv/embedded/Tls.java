@@ -1,7 +1,7 @@
 package io.elastickv.embedded;
 
-import io.elastickv.api.internal.ConfiguredPaths;
-import io.elastickv.api.internal.Placeholders;
+import io.elastickv.embedded.internal.shared.ConfiguredPaths;
+import io.elastickv.embedded.internal.shared.Placeholders;
 import io.elastickv.embedded.internal.tls.Contexts;
 import io.elastickv.embedded.internal.tls.NamedPeerContext;
 import io.elastickv.embedded.internal.tls.PemFiles;

@@ -33,29 +33,29 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.directory.CheckedText;
 import io.elastickv.embedded.internal.node.directory.DataDirectory;
-import io.elastickv.embedded.internal.placement.plan.PlanSettings;
-import io.elastickv.embedded.internal.raft.core.Configuration;
-import io.elastickv.embedded.internal.raft.core.EntryKind;
-import io.elastickv.embedded.internal.raft.core.HardState;
-import io.elastickv.embedded.internal.raft.core.LogEntry;
-import io.elastickv.embedded.internal.raft.core.TermRun;
+import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.EntryKind;
+import io.elastickv.embedded.internal.raft.core.model.HardState;
+import io.elastickv.embedded.internal.raft.core.model.LogEntry;
+import io.elastickv.embedded.internal.raft.core.model.TermRun;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
-import io.elastickv.embedded.internal.raft.log.LogException;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.raft.log.NodeLogStats;
-import io.elastickv.embedded.internal.routing.MemoryLimits;
+import io.elastickv.embedded.internal.raft.log.error.LogException;
+import io.elastickv.embedded.internal.routing.admission.MemoryLimits;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
-import io.elastickv.embedded.internal.transport.EncodedMessage;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.PeerAddress;
-import io.elastickv.embedded.internal.transport.PendingCalls;
-import io.elastickv.embedded.internal.transport.Responder;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
-import io.elastickv.embedded.internal.transport.RpcHandler;
+import io.elastickv.embedded.internal.transport.rpc.EncodedMessage;
+import io.elastickv.embedded.internal.transport.rpc.PendingCalls;
+import io.elastickv.embedded.internal.transport.rpc.Responder;
+import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
+import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
+import io.elastickv.embedded.internal.transport.rpc.RpcHandler;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -126,14 +126,17 @@ final class EngineSeamTest {
     @Test
     void theEngineUsesOnlyTheAllowedInternalTypes() {
         Set<String> used = new ClassFileImporter()
-                .importUrl(JGroupsRaft.class.getProtectionDomain().getCodeSource().getLocation())
-                .stream()
-                .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
-                .map(dependency -> dependency.getTargetClass().getBaseComponentType())
-                .map(JavaClass::getName)
-                .filter(EngineSeamTest::isInternalToAnotherModule)
-                .map(name -> name.replaceFirst("[$].*", ""))
-                .collect(Collectors.toSet());
+                        .importUrl(JGroupsRaft.class
+                                .getProtectionDomain()
+                                .getCodeSource()
+                                .getLocation())
+                        .stream()
+                        .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
+                        .map(dependency -> dependency.getTargetClass().getBaseComponentType())
+                        .map(JavaClass::getName)
+                        .filter(EngineSeamTest::isInternalToAnotherModule)
+                        .map(name -> name.replaceFirst("[$].*", ""))
+                        .collect(Collectors.toSet());
 
         assertThat(used)
                 .contains(ConsensusEngine.class.getName())

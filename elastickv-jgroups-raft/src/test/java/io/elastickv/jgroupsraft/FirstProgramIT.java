@@ -18,8 +18,8 @@ class FirstProgramIT {
 
     @Test
     void theProgramPrintsTheValueAndEnds() throws Exception {
-        Matcher program =
-                Pattern.compile("(?s)```java\\R(.*?)```").matcher(Files.readString(Path.of("../docs/operations/jgroups-raft.md")));
+        Matcher program = Pattern.compile("(?s)```java\\R(.*?)```")
+                .matcher(Files.readString(Path.of("../docs/operations/jgroups-raft.md")));
         assertThat(program.find()).isTrue();
         Path source = Files.writeString(
                 directory.resolve("HelloRaft.java"),

@@ -3,12 +3,12 @@ package io.elastickv.redis;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Limits;
 import io.elastickv.api.UnsafeBytes;
-import io.elastickv.api.internal.ConfiguredPaths;
-import io.elastickv.api.internal.EvictionPolicy;
-import io.elastickv.api.internal.KeyspaceEvents;
-import io.elastickv.api.internal.Placeholders;
-import io.elastickv.api.internal.collection.HeapLimits;
-import io.elastickv.redis.internal.acl.Rules;
+import io.elastickv.embedded.internal.collection.HeapLimits;
+import io.elastickv.embedded.internal.shared.ConfiguredPaths;
+import io.elastickv.embedded.internal.shared.EvictionPolicy;
+import io.elastickv.embedded.internal.shared.KeyspaceEvents;
+import io.elastickv.embedded.internal.shared.Placeholders;
+import io.elastickv.redis.internal.acl.AclRules;
 import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.command.ServerMode;
@@ -16,7 +16,7 @@ import io.elastickv.redis.internal.memory.ReplyMemory;
 import io.elastickv.redis.internal.resp.RequestParser;
 import io.elastickv.redis.internal.script.ScriptLimits;
 import io.elastickv.redis.internal.server.RedisServer;
-import io.elastickv.redis.internal.server.TlsSettings;
+import io.elastickv.redis.internal.server.tls.TlsSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -108,7 +108,7 @@ final class AdapterSettings {
     }
 
     void user(String name, String rules) {
-        User user = Rules.parse(Objects.requireNonNull(name, "name"), Objects.requireNonNull(rules, "rules"));
+        User user = AclRules.parse(Objects.requireNonNull(name, "name"), Objects.requireNonNull(rules, "rules"));
         if (users.putIfAbsent(name, user) != null) {
             throw new IllegalArgumentException("user = " + name + ": defined twice");
         }

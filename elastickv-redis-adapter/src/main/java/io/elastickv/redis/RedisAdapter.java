@@ -1,10 +1,10 @@
 package io.elastickv.redis;
 
 import io.elastickv.api.ElastickvNode;
-import io.elastickv.api.internal.EvictionPolicy;
-import io.elastickv.api.internal.KeyEviction;
-import io.elastickv.api.internal.KeyspaceEvents;
-import io.elastickv.api.internal.MessageBus;
+import io.elastickv.embedded.internal.shared.EvictionPolicy;
+import io.elastickv.embedded.internal.shared.KeyEviction;
+import io.elastickv.embedded.internal.shared.KeyspaceEvents;
+import io.elastickv.embedded.internal.shared.MessageBus;
 import io.elastickv.redis.internal.server.RedisServer;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;

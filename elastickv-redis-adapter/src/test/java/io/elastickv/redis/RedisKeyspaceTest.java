@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.api.internal.HiddenKeys;
-import io.elastickv.api.internal.collection.Keyspace;
-import io.elastickv.api.internal.collection.SetValue;
+import io.elastickv.embedded.internal.collection.Keyspace;
+import io.elastickv.embedded.internal.collection.SetValue;
+import io.elastickv.embedded.internal.shared.HiddenKeys;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

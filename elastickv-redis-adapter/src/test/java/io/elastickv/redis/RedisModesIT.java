@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.ShardInfo;
-import io.elastickv.api.internal.ClusterFeature;
-import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.LocalCluster;
+import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.ScanArgs;
 import io.lettuce.core.ScanIterator;
@@ -37,7 +37,8 @@ class RedisModesIT {
     static void startCluster() throws IOException {
         cluster = LocalCluster.builder().nodes(3).shards(6).startAndAwaitReady();
         for (ElastickvNode node : cluster.running()) {
-            await().atMost(SharedNode.TIMEOUT).until(() -> NodeInternals.of(node).isActive(ClusterFeature.HYPERLOGLOG));
+            await().atMost(SharedNode.TIMEOUT)
+                    .until(() -> NodeInternals.of(node).isActive(ClusterFeature.HYPERLOGLOG));
             CLUSTERED.add(start(node, RedisAdapter.Mode.CLUSTER));
             STANDALONE.add(start(node, RedisAdapter.Mode.STANDALONE));
         }

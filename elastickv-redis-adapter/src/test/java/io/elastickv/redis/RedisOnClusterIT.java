@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.ElastickvNode;
-import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.LocalCluster;
+import io.elastickv.embedded.internal.shared.NodeInternals;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

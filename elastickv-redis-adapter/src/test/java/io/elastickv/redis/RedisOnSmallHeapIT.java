@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.StorageEngine;
+import io.elastickv.embedded.internal.shared.NodeInternals;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;

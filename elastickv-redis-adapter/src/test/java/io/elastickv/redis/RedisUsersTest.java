@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.redis.fake.FakeCluster;
-import io.elastickv.redis.internal.acl.Rules;
+import io.elastickv.redis.internal.acl.AclRules;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -161,6 +161,6 @@ class RedisUsersTest {
     void everyCommandCanBeNamedInARule() throws IOException {
         RawClient client = connect(keep(builder().start()));
         String rules = client.inline("COMMAND LIST FILTERBY PATTERN *").replaceAll("([*$]\\d+\r\n)+", "-");
-        assertThat(Rules.parse("u", rules).commandRules()).contains(" -get ", " -acl|load ");
+        assertThat(AclRules.parse("u", rules).commandRules()).contains(" -get ", " -acl|load ");
     }
 }

@@ -3,8 +3,8 @@ package io.elastickv.redis;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.ElastickvNode;
-import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.LocalCluster;
+import io.elastickv.embedded.internal.shared.NodeInternals;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.extension.AfterAllCallback;

@@ -1,5 +1,8 @@
 package io.elastickv.benchmarks;
 
+import io.elastickv.benchmarks.measure.ClosedLoop;
+import io.elastickv.benchmarks.measure.ProcessUsage;
+import io.elastickv.benchmarks.measure.Workload;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

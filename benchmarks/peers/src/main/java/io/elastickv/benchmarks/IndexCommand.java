@@ -1,6 +1,7 @@
 package io.elastickv.benchmarks;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.benchmarks.measure.MarkdownTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,6 +1,9 @@
 package io.elastickv.benchmarks;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.benchmarks.measure.CpuClock;
+import io.elastickv.benchmarks.measure.ProcessUsage;
+import io.elastickv.benchmarks.measure.Workload;
 import io.elastickv.embedded.internal.storage.memory.KeyTreeIndex;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -2,6 +2,8 @@ package io.elastickv.cli.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.elastickv.cli.internal.command.ClientCommands;
+import io.elastickv.cli.internal.output.TerminalText;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -46,7 +48,7 @@ public final class Client implements Callable<Integer> {
             split = ",",
             scope = ScopeType.INHERIT,
             description = "The addresses of cluster members to connect to. Default: the addresses in --stack, or "
-                    + ClientSession.DEFAULT_SEEDS)
+                    + ToolSession.DEFAULT_SEEDS)
     private List<String> seeds = List.of();
 
     @Option(
@@ -62,7 +64,7 @@ public final class Client implements Callable<Integer> {
             paramLabel = "HOST",
             scope = ScopeType.INHERIT,
             description = "The address of this machine at which members reach the client. Default: the address in"
-                    + " --stack, or " + ClientSession.DEFAULT_HOST)
+                    + " --stack, or " + ToolSession.DEFAULT_HOST)
     private @Nullable String host;
 
     @Mixin
@@ -72,15 +74,15 @@ public final class Client implements Callable<Integer> {
     private SecurityOptions security = new SecurityOptions();
 
     private final InputStream in;
-    private final ClientSession session;
+    private final ToolSession session;
 
-    Client() {
+    public Client() {
         this(System.in, System.out, System.err);
     }
 
     private Client(InputStream in, PrintStream out, PrintStream err) {
         this.in = in;
-        session = new ClientSession(this::settings, out, err);
+        session = new ToolSession(this::settings, out, err);
     }
 
     /**
@@ -107,7 +109,7 @@ public final class Client implements Callable<Integer> {
 
     static int run(String name, String[] args, InputStream in, PrintStream out, PrintStream err) {
         Client client = new Client(in, out, err);
-        try (ClientSession session = client.session) {
+        try (ToolSession session = client.session) {
             CommandLine line = ClientCommands.commandLine(client, session).setCommandName(name);
             String[] expanded;
             try {
@@ -120,8 +122,8 @@ public final class Client implements Callable<Integer> {
         }
     }
 
-    private ClientSession.Settings settings() {
-        return new ClientSession.Settings(seeds, timeout, host, security, engine.choice());
+    private ToolSession.Settings settings() {
+        return new ToolSession.Settings(seeds, timeout, host, security, engine.choice());
     }
 
     @Override

@@ -1,5 +1,9 @@
 package io.elastickv.cli.internal;
 
+import io.elastickv.cli.internal.command.ClientCommands;
+import io.elastickv.cli.internal.output.Json;
+import io.elastickv.cli.internal.output.Output;
+import io.elastickv.cli.internal.output.TerminalText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -24,11 +28,11 @@ final class ClientConsole {
 
     private static final String PROMPT = "elastickv> ";
 
-    private final ClientSession session;
+    private final ToolSession session;
     private final CommandLine commands;
     private int lastCode = ExitCode.OK;
 
-    ClientConsole(ClientSession session) {
+    ClientConsole(ToolSession session) {
         this.session = session;
         this.commands = ClientCommands.commandLine(new Root(), session).setParameterExceptionHandler((e, arguments) -> {
             session.output().startCommand(JsonOption.isAmong(arguments));

@@ -20,7 +20,7 @@ public final class ExitCode {
     private ExitCode() {}
 
     /** Returns the prefix of the tool's error messages for the given exit code. */
-    static String label(int code) {
+    public static String label(int code) {
         return switch (code) {
             case NOT_FOUND -> "not found";
             case USAGE -> "invalid";

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  * <p>Some error messages arrive from other nodes only as text, so this class searches the text for the names to
  * replace. Each search pattern is a whole phrase, so that the name of a file, key or node does not match by accident.
  */
-final class FlagNames {
+public final class FlagNames {
 
     /** Matches the start of a message about an invalid setting, such as {@code "timeout = PT0S: "}. */
     private static final Pattern SETTING = Pattern.compile("^(address: host|\\w+)(?: = \\[?(.*?)]?)?(?=: | is )");
@@ -78,7 +78,7 @@ final class FlagNames {
      *
      * @param timeoutFlag the option that sets the timeout of that command
      */
-    static String inError(String message, String timeoutFlag) {
+    public static String inError(String message, String timeoutFlag) {
         String text = inText(message).replace("use a longer timeout", "use a longer " + timeoutFlag);
         Matcher setting = SETTING.matcher(text);
         if (!setting.find()) {
@@ -99,7 +99,7 @@ final class FlagNames {
     }
 
     /** Rewrites the advice in a warning or a log message. */
-    static String inText(String message) {
+    public static String inText(String message) {
         String text = METHOD.matcher(message).replaceAll(found -> COMMANDS.getOrDefault(found.group(), found.group()));
         text = ELAPSED.matcher(text).replaceAll(FlagNames::duration);
         for (Map.Entry<String, String> phrase : PHRASES) {

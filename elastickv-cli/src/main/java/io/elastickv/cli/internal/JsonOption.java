@@ -5,7 +5,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
 /** The {@code --json} option, which every command accepts before or after its name. */
-final class JsonOption {
+public final class JsonOption {
 
     private static final String NAME = "--json";
 
@@ -15,7 +15,7 @@ final class JsonOption {
             description = "Prints each result or error as one line of JSON to standard output.")
     private boolean json;
 
-    boolean isSet() {
+    public boolean isSet() {
         return json;
     }
 
@@ -23,7 +23,7 @@ final class JsonOption {
      * Returns whether {@code --json} occurs in the raw arguments. This method is for command lines that could not be
      * parsed.
      */
-    static boolean isAmong(String[] arguments) {
+    public static boolean isAmong(String[] arguments) {
         return Arrays.stream(arguments)
                 .takeWhile(argument -> !argument.equals("--"))
                 .anyMatch(NAME::equals);

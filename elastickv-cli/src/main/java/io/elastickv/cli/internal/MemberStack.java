@@ -2,7 +2,7 @@ package io.elastickv.cli.internal;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.elastickv.api.internal.ConfiguredPaths;
+import io.elastickv.embedded.internal.shared.ConfiguredPaths;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.jgroupsraft.JGroupsRaft;
 import java.io.ByteArrayInputStream;

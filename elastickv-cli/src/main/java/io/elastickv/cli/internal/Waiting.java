@@ -4,7 +4,7 @@ import java.time.Duration;
 import picocli.CommandLine.Option;
 
 /** The {@code --wait} option of commands that wait for a cluster operation to finish. */
-final class Waiting {
+public final class Waiting {
 
     @Option(
             names = "--wait",
@@ -15,7 +15,7 @@ final class Waiting {
     private Duration wait = Duration.ofSeconds(60);
 
     /** Returns the maximum time to wait. */
-    Duration atMost() {
+    public Duration atMost() {
         return wait;
     }
 }

@@ -1,8 +1,6 @@
 /**
  * The implementation of the command-line tool. The public classes exist for the demo in this repository, and may change
  * in any release.
- *
- * <p>This package is large because each command has its own class.
  */
 @NullMarked
 package io.elastickv.cli.internal;

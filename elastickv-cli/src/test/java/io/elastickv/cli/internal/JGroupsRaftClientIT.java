@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.cli.internal.command.ClientCommands;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.FreePorts;
 import io.elastickv.embedded.StorageEngine;
@@ -43,7 +44,7 @@ class JGroupsRaftClientIT {
                 .start();
     }
 
-    private String run(ClientSession session, String line, int expectedCode) {
+    private String run(ToolSession session, String line, int expectedCode) {
         output.reset();
         int code = ClientCommands.commandLine(new Client(), session).execute(line.split(" "));
         assertThat(code).as(output.toString(UTF_8)).isEqualTo(expectedCode);
@@ -55,11 +56,11 @@ class JGroupsRaftClientIT {
         ports = FreePorts.choose(2);
         seeds = ports.stream().map(port -> "127.0.0.1:" + port).toList();
         PrintStream out = new PrintStream(output, true, UTF_8);
-        ClientSession.Settings settings = new ClientSession.Settings(
+        ToolSession.Settings settings = new ToolSession.Settings(
                 seeds, PATIENCE, "127.0.0.1", new SecurityOptions(), EngineOptions.Choice.of(Engine.JGROUPS_RAFT));
         try (ElastickvNode founder = start(0);
                 ElastickvNode learner = start(1);
-                ClientSession session = new ClientSession(() -> settings, out, out)) {
+                ToolSession session = new ToolSession(() -> settings, out, out)) {
             learner.awaitReady(PATIENCE);
             run(session, "put key value", ExitCode.OK);
             await().atMost(PATIENCE)

@@ -18,6 +18,7 @@ import io.elastickv.api.ImportMode;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.Watch;
+import io.elastickv.cli.internal.command.ClientCommands;
 import io.elastickv.embedded.LocalCluster;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -63,7 +64,7 @@ class ToolIT {
     private static LocalCluster cluster;
     private static ElastickvNode node;
     private static JarConsole jar;
-    private static ClientSession session;
+    private static ToolSession session;
     private static CommandLine commands;
 
     @BeforeAll
@@ -76,10 +77,9 @@ class ToolIT {
         cluster.awaitReady(PATIENCE);
         node = cluster.node(0);
         node.admin().setAutomation(Automation.OFF, PATIENCE);
-        ClientSession.Settings settings =
-                new ClientSession.Settings(cluster.seeds(), PATIENCE, "127.0.0.1", new SecurityOptions());
-        session =
-                new ClientSession(() -> settings, new PrintStream(OUT, true, UTF_8), new PrintStream(ERR, true, UTF_8));
+        ToolSession.Settings settings =
+                new ToolSession.Settings(cluster.seeds(), PATIENCE, "127.0.0.1", new SecurityOptions());
+        session = new ToolSession(() -> settings, new PrintStream(OUT, true, UTF_8), new PrintStream(ERR, true, UTF_8));
         commands = ClientCommands.commandLine(new Client(), session);
     }
 
@@ -87,7 +87,7 @@ class ToolIT {
     static void stop() throws Exception {
         try (LocalCluster closedLast = cluster;
                 JarConsole closedSecond = jar;
-                ClientSession closedFirst = session) {
+                ToolSession closedFirst = session) {
             // The try-with-resources statement closes all resources that were started, even if closing one resource
             // fails.
         }

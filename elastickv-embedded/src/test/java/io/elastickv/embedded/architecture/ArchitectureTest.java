@@ -24,16 +24,15 @@ import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.internal.common.GroupName;
 import java.net.URL;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks the dependencies between packages. The packages form layers, and each layer may use only the layers below it.
+ * Checks the dependencies between packages. Each layer may use only the layers below it. The compiler enforces the
+ * order of the Maven modules, and this test also enforces the order within each module.
  */
 final class ArchitectureTest {
 
@@ -41,8 +40,11 @@ final class ArchitectureTest {
     private static final String INTERNAL = BASE + ".internal.";
     private static final String API = "io.elastickv.api";
 
-    /** The layers, from top to bottom. */
+    /** The layers, from top to bottom. A layer includes its subpackages, unless they are listed themselves. */
     private static final List<String> LAYERS = List.of(
+            "engine.host",
+            "engine.replica",
+            "engine",
             "node",
             "node.placement",
             "node.membership",
@@ -54,16 +56,16 @@ final class ArchitectureTest {
             "backup",
             "eviction",
             "memory",
-            "client.inventory",
-            "client.queue",
-            "client.topic",
-            "client.coordination",
-            "client.map",
-            "client.set",
-            "client.hidden",
-            "client.function",
-            "client.txn",
-            "client.watch",
+            "inventory",
+            "queue",
+            "topic",
+            "lock",
+            "map",
+            "set",
+            "hidden",
+            "function",
+            "transaction",
+            "watch",
             "placement.driver",
             "placement.load",
             "placement.catalog",
@@ -82,9 +84,14 @@ final class ArchitectureTest {
             "raft.core",
             "handshake",
             "tls",
+            "collection",
             "codec",
             "files",
-            "common");
+            "common",
+            "shared");
+
+    /** These packages are named after their features, but run inside the state machine. */
+    private static final Set<String> REPLICATED_STATE = Set.of("lock.state", "transaction.state", "watch.state");
 
     private static final String TRANSPORT = "transport";
 
@@ -108,42 +115,40 @@ final class ArchitectureTest {
         rule.allowEmptyShould(false).check(classes);
     }
 
-    private static DescribedPredicate<JavaClass> in(String packageName) {
-        return resideInAPackage(INTERNAL + packageName);
+    private static DescribedPredicate<JavaClass> in(String layer) {
+        return DescribedPredicate.describe("in " + layer, type -> layerOf(type).equals(layer));
+    }
+
+    /** Returns the layer of an internal class, or an empty string for any other class. */
+    private static String layerOf(JavaClass type) {
+        if (!type.getPackageName().startsWith(INTERNAL)) {
+            return "";
+        }
+        String name = type.getPackageName().substring(INTERNAL.length());
+        if (REPLICATED_STATE.contains(name)) {
+            return "servicestate";
+        }
+        while (!LAYERS.contains(name) && name.contains(".")) {
+            name = name.substring(0, name.lastIndexOf('.'));
+        }
+        return name;
     }
 
     @Test
     void everyPackageIsInTheListOfLayers() {
         Set<String> known = new TreeSet<>(LAYERS);
-        known.add(TRANSPORT);
-        Set<String> found = new TreeSet<>();
-        for (JavaClass type : classes) {
-            if (type.getPackageName().startsWith(INTERNAL)) {
-                found.add(type.getPackageName().substring(INTERNAL.length()));
-            }
-        }
-        assertThat(found).isEqualTo(known);
+        known.addAll(List.of(TRANSPORT, ""));
+        assertThat(classes.stream().map(ArchitectureTest::layerOf).distinct()).hasSameElementsAs(known);
     }
 
     @Test
     void eachLayerUsesOnlyThoseBelowIt() {
-        Map<String, Set<String>> trespasses = new TreeMap<>();
-        for (int i = 0; i < LAYERS.size(); i++) {
-            for (int above = 0; above < i; above++) {
-                ArchRule rule = noClasses()
-                        .that(in(LAYERS.get(i)))
-                        .should()
-                        .dependOnClassesThat(in(LAYERS.get(above)))
-                        .allowEmptyShould(false);
-                var result = rule.evaluate(classes);
-                if (result.hasViolation()) {
-                    trespasses.put(
-                            LAYERS.get(i) + " uses " + LAYERS.get(above),
-                            Set.copyOf(result.getFailureReport().getDetails()));
-                }
-            }
-        }
-        assertThat(trespasses).isEmpty();
+        assertThat(classes.stream().flatMap(type -> type.getDirectDependenciesFromSelf().stream()))
+                .filteredOn(use -> {
+                    int target = LAYERS.indexOf(layerOf(use.getTargetClass()));
+                    return target >= 0 && target < LAYERS.indexOf(layerOf(use.getOriginClass()));
+                })
+                .isEmpty();
     }
 
     @Test
@@ -167,6 +172,9 @@ final class ArchitectureTest {
     @Test
     void theApiIsUsedOnlyWhereCallersAreServed() {
         for (String layer : LAYERS.subList(LAYERS.indexOf("storage.memory"), LAYERS.indexOf("common"))) {
+            if (layer.equals("collection")) {
+                continue;
+            }
             check(noClasses().that(in(layer)).should().dependOnClassesThat(resideInAPackage(API)));
         }
     }
@@ -258,7 +266,7 @@ final class ArchitectureTest {
                     .that(in(layer))
                     .should()
                     .onlyDependOnClassesThat(resideInAnyPackage(
-                                    INTERNAL + layer,
+                                    INTERNAL + layer + "..",
                                     INTERNAL + "codec",
                                     "java.lang..",
                                     "java.util..",

@@ -1,9 +1,4 @@
-/**
- * Provides codecs for JSON, Kryo and Protobuf.
- *
- * <p>This package is large because the JSON codec supports two major versions of Jackson, and its helper classes must
- * stay package-private.
- */
+/** Provides codecs for JSON, Kryo and Protobuf. */
 @NullMarked
 package io.elastickv.codecs;
 

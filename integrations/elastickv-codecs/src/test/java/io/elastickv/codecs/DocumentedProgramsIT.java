@@ -45,7 +45,8 @@ class DocumentedProgramsIT {
         "transactions,4"
     })
     void programsPrintWhatTheySay(String page, int count) throws Exception {
-        List<String> programs = all("(?s)```java\\R(.*?)```", Files.readString(Path.of("../../docs/guide", page + ".md")));
+        List<String> programs =
+                all("(?s)```java\\R(.*?)```", Files.readString(Path.of("../../docs/guide", page + ".md")));
         assertThat(programs).hasSize(count);
         for (String program : programs) {
             String name = all("public class (\\w+)", program).get(0);

@@ -14,7 +14,7 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.Versioned;
-import io.elastickv.api.internal.PendingLoads;
+import io.elastickv.embedded.internal.shared.PendingLoads;
 import java.security.SecureRandom;
 import java.util.Collection;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
-import io.elastickv.api.internal.PendingLoads;
+import io.elastickv.embedded.internal.shared.PendingLoads;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;

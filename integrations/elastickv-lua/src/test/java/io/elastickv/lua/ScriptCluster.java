@@ -2,8 +2,8 @@ package io.elastickv.lua;
 
 import static org.awaitility.Awaitility.await;
 
-import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.LocalCluster;
+import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.redis.RedisAdapter;
 import java.time.Duration;
 import java.util.ArrayList;

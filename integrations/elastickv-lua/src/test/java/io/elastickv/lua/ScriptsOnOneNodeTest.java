@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.elastickv.api.internal.NodeInternals;
 import io.elastickv.embedded.LocalCluster;
+import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.redis.RedisAdapter;
 import io.elastickv.redis.internal.script.ScriptEngine;
 import java.time.Duration;

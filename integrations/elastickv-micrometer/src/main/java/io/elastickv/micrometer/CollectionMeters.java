@@ -5,7 +5,7 @@ import io.elastickv.api.CollectionInfo;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NodeStatistics;
-import io.elastickv.api.internal.CollectionSampler;
+import io.elastickv.embedded.internal.shared.CollectionSampler;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.time.Duration;

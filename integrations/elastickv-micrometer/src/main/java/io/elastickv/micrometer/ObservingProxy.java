@@ -18,7 +18,7 @@ import io.elastickv.api.SlotView;
 import io.elastickv.api.Topic;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.Watch;
-import io.elastickv.api.internal.Wrapper;
+import io.elastickv.embedded.internal.shared.Wrapper;
 import io.micrometer.observation.ObservationRegistry;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;

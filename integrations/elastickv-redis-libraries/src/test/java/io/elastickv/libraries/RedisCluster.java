@@ -2,7 +2,7 @@ package io.elastickv.libraries;
 
 import static org.awaitility.Awaitility.await;
 
-import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.junit.TestCluster;
 import io.elastickv.redis.RedisAdapter;
 import java.time.Duration;

@@ -62,9 +62,11 @@ public interface ConsensusEngine {
         String startup();
 
         /** Returns an explanation of why this node knows no leader, or null if a leader is known. */
-        @Nullable String missingLeader();
+        @Nullable
+        String missingLeader();
 
         /** Describes why the group cannot have a leader, or returns null if this node knows no such reason. */
-        @Nullable String missingMajority();
+        @Nullable
+        String missingMajority();
     }
 }

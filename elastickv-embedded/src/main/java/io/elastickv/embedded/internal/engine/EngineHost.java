@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.engine;
 
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
-import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.engine;
 
 import io.elastickv.api.NodeInfo;
-import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import java.util.List;
 import java.util.Map;
 

@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.memory;
 
 import io.elastickv.api.MemoryInfo;
-import io.elastickv.embedded.internal.placement.plan.MemoryRoom;
-import io.elastickv.embedded.internal.placement.plan.MemoryRoom.Pool;
-import io.elastickv.embedded.internal.routing.MemoryLimits;
-import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom;
+import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom.Pool;
+import io.elastickv.embedded.internal.routing.admission.MemoryLimits;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;
 import java.nio.file.Path;
 import java.util.OptionalLong;
@@ -123,10 +123,10 @@ public final class MemoryGuard {
      *
      * @param chosenBytes the memory that the process may use, or null to use the operating system's limit
      */
-    public static MemoryGuard of(String node, StorageEngine engine, @Nullable Long chosenBytes) {
+    public static MemoryGuard of(String node, StorageKind engine, @Nullable Long chosenBytes) {
         ProcessMemory process = new ProcessMemory(Path.of("/"));
         long limit = chosenBytes != null ? chosenBytes : process.limitBytes();
-        return engine == StorageEngine.HEAP
+        return engine == StorageKind.HEAP
                 ? new MemoryGuard(
                         node,
                         MemoryLimits.heapDataBytes(

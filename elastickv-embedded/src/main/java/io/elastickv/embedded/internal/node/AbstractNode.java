@@ -15,9 +15,9 @@ import io.elastickv.api.NodeStatistics;
 import io.elastickv.api.PartitionedMap;
 import io.elastickv.api.Topic;
 import io.elastickv.api.Watch;
-import io.elastickv.api.internal.KeyEviction;
-import io.elastickv.api.internal.MessageBus;
-import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.embedded.internal.shared.KeyEviction;
+import io.elastickv.embedded.internal.shared.MessageBus;
+import io.elastickv.embedded.internal.shared.NodeInternals;
 
 /** Implements the parts of {@link ElastickvNode} that do not depend on the replication engine. */
 public abstract class AbstractNode

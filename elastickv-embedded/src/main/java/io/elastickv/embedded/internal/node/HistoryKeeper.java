@@ -1,18 +1,18 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.LimitHistory;
+import io.elastickv.embedded.internal.common.ClusterFeature;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.memory.HistoryBudget;
 import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.node.replica.LocalShard;
-import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.routing.Router;
-import io.elastickv.embedded.internal.routing.ShardRoute;
-import io.elastickv.embedded.internal.servicestate.Feeds;
-import io.elastickv.embedded.internal.servicestate.HistoryLimits;
+import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import io.elastickv.embedded.internal.watch.state.Feeds;
+import io.elastickv.embedded.internal.watch.state.HistoryLimits;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

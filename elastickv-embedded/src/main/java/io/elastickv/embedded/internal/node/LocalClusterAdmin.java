@@ -11,7 +11,7 @@ import io.elastickv.embedded.internal.node.control.ControlProtocol;
 import io.elastickv.embedded.internal.node.membership.LostMajorities;
 import io.elastickv.embedded.internal.node.placement.PlacementView;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
-import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.embedded.internal.routing.table.ShardRoute;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

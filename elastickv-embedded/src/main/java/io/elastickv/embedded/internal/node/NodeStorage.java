@@ -29,7 +29,7 @@ import io.elastickv.embedded.internal.raft.log.NodeLogStats;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
-import io.elastickv.embedded.internal.transport.RaftDiagnostics;
+import io.elastickv.embedded.internal.transport.diagnostics.RaftDiagnostics;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

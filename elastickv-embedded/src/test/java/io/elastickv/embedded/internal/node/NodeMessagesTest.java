@@ -10,7 +10,7 @@ import io.elastickv.embedded.internal.node.membership.JoinProtocol;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.DirectoryReplacement;
 import io.elastickv.embedded.internal.placement.catalog.Member;
-import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

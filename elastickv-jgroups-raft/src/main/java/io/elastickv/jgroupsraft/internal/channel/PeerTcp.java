@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.handshake.Handshakes;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.PeerAddress;
+import io.elastickv.jgroupsraft.internal.channel.frame.Frame;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Collection;

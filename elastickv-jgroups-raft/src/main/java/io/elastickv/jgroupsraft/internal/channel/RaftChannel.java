@@ -2,6 +2,8 @@ package io.elastickv.jgroupsraft.internal.channel;
 
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.transport.LinkFilter;
+import io.elastickv.jgroupsraft.internal.channel.diagnostics.MBeans;
+import io.elastickv.jgroupsraft.internal.channel.diagnostics.ProbeServer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -164,7 +166,7 @@ public final class RaftChannel implements AutoCloseable {
      * that joined earlier ignores the later one.
      */
     public boolean allPeersMatch(Predicate<String> condition) {
-        Peers peers = links.peers();
+        ChannelPeers peers = links.peers();
         return !peers.duplicates().contains(node)
                 && peers.byName().keySet().stream().allMatch(condition);
     }

@@ -2,6 +2,9 @@ package io.elastickv.jgroupsraft.internal.channel;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.elastickv.jgroupsraft.internal.channel.frame.Frame;
+import io.elastickv.jgroupsraft.internal.channel.frame.Item;
+import io.elastickv.jgroupsraft.internal.channel.frame.ItemReader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -98,7 +101,7 @@ public final class StoreLinks extends Protocol {
     private long views;
     private volatile boolean started;
     private volatile boolean left;
-    private volatile Peers peers;
+    private volatile ChannelPeers peers;
     private volatile long clusterId;
     private volatile ActiveVersion version = ActiveVersion.NONE;
     private volatile Consumer<List<String>> listener = names -> {};
@@ -108,7 +111,7 @@ public final class StoreLinks extends Protocol {
         this.node = node;
         this.threads = threads;
         this.raftAddress = raftAddress(incarnation, node);
-        this.peers = Peers.alone(node, raftAddress, List.of());
+        this.peers = ChannelPeers.alone(node, raftAddress, List.of());
         this.loopback = new ThreadPoolExecutor(
                 0,
                 1,
@@ -166,7 +169,7 @@ public final class StoreLinks extends Protocol {
         return peers.names();
     }
 
-    Peers peers() {
+    ChannelPeers peers() {
         return peers;
     }
 
@@ -190,7 +193,7 @@ public final class StoreLinks extends Protocol {
 
     List<String> problems() {
         List<String> problems = new ArrayList<>(ignored.values());
-        peers.duplicates().forEach(name -> problems.add(Peers.describeDuplicate(name)));
+        peers.duplicates().forEach(name -> problems.add(ChannelPeers.describeDuplicate(name)));
         return problems;
     }
 
@@ -313,11 +316,11 @@ public final class StoreLinks extends Protocol {
     }
 
     private void publishView() {
-        Peers before = peers;
-        peers = Peers.of(channelView, local_addr, node, raftAddress, links);
+        ChannelPeers before = peers;
+        peers = ChannelPeers.of(channelView, local_addr, node, raftAddress, links);
         peers.duplicates().stream()
                 .filter(name -> !before.duplicates().contains(name))
-                .forEach(name -> LOG.warn("node {}: {}", node, Peers.describeDuplicate(name)));
+                .forEach(name -> LOG.warn("node {}: {}", node, ChannelPeers.describeDuplicate(name)));
         if (!left && (views == 0 || !peers.raftAddresses().equals(before.raftAddresses()))) {
             NameCache.add(raftAddress, node);
             peers.links().forEach(link -> NameCache.add(link.raftAddress, link.name));

@@ -39,8 +39,8 @@ final class XmlStack extends OwnedStack {
 
     /**
      * The protocols that are removed from the application's configuration. They include NO_DUPES, which rejects
-     * duplicate node names and would therefore reject a node that restarts quickly. {@link Peers} handles duplicate
-     * names instead.
+     * duplicate node names and would therefore reject a node that restarts quickly. {@link ChannelPeers} handles
+     * duplicate names instead.
      */
     private static final Set<Class<?>> REPLACED =
             Set.of(ELECTION.class, ELECTION2.class, RAFT.class, REDIRECT.class, NO_DUPES.class);

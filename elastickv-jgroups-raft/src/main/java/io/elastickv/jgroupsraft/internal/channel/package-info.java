@@ -9,9 +9,6 @@
  *   <li>a stack that is built from the application's XML configuration
  *   <li>the application's channel, up to its FORK protocol
  * </ul>
- *
- * <p>This package is large because the three kinds of stack share their protocols, addresses and frames, which stay
- * package-private.
  */
 @NullMarked
 package io.elastickv.jgroupsraft.internal.channel;

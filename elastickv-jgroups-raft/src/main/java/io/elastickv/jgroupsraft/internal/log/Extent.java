@@ -1,6 +1,6 @@
 package io.elastickv.jgroupsraft.internal.log;
 
-import io.elastickv.embedded.internal.raft.core.TermRun;
+import io.elastickv.embedded.internal.raft.core.model.TermRun;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
 import java.util.List;
 

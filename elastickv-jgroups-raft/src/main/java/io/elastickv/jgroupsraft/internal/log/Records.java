@@ -2,8 +2,8 @@ package io.elastickv.jgroupsraft.internal.log;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.elastickv.embedded.internal.raft.core.EntryKind;
-import io.elastickv.embedded.internal.raft.core.LogEntry;
+import io.elastickv.embedded.internal.raft.core.model.EntryKind;
+import io.elastickv.embedded.internal.raft.core.model.LogEntry;
 import java.util.Arrays;
 import org.jgroups.Address;
 import org.jgroups.protocols.raft.RAFT;

@@ -2,13 +2,13 @@ package io.elastickv.jgroupsraft.internal.log;
 
 import static io.elastickv.jgroupsraft.internal.log.Records.GROUP;
 
-import io.elastickv.embedded.internal.raft.core.HardState;
+import io.elastickv.embedded.internal.raft.core.model.HardState;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
-import io.elastickv.embedded.internal.raft.log.LogException;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.raft.log.NodeLogStats;
+import io.elastickv.embedded.internal.raft.log.error.LogException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -223,7 +223,7 @@ public final class SyncedLog implements Log {
     public synchronized long append(long index, LogEntries entries) {
         disk.checkUsable();
         Extent before = extent;
-        List<io.elastickv.embedded.internal.raft.core.LogEntry> records = new ArrayList<>(entries.size());
+        List<io.elastickv.embedded.internal.raft.core.model.LogEntry> records = new ArrayList<>(entries.size());
         long next = index;
         for (LogEntry entry : entries) {
             if (!records.isEmpty() || (next > before.base() && before.termAt(next) != entry.term())) {

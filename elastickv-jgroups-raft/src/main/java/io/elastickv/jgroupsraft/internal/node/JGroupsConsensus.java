@@ -82,7 +82,11 @@ final class JGroupsConsensus implements ConsensusEngine {
     public @Nullable LocalLog localLog() {
         return directory == null
                 ? null
-                : new LocalLog(raft(), directory, directory.checkpoints(), directory.log().nodeLog());
+                : new LocalLog(
+                        raft(),
+                        directory,
+                        directory.checkpoints(),
+                        directory.log().nodeLog());
     }
 
     @Override

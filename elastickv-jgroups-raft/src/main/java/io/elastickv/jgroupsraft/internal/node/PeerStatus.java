@@ -2,7 +2,7 @@ package io.elastickv.jgroupsraft.internal.node;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.elastickv.jgroupsraft.internal.node;
 import io.elastickv.embedded.internal.engine.EngineHost;
 import io.elastickv.embedded.internal.engine.Members;
 import io.elastickv.embedded.internal.engine.RaftStatus;
-import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.jgroupsraft.internal.protocol.SafeElection;
 import io.elastickv.jgroupsraft.internal.protocol.SafeRaft;
 import java.lang.invoke.MethodHandles;

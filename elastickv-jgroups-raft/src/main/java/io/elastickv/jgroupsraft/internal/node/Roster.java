@@ -7,9 +7,9 @@ import io.elastickv.embedded.internal.engine.EngineHost;
 import io.elastickv.embedded.internal.engine.EngineRoster;
 import io.elastickv.embedded.internal.engine.RaftStatus;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
-import io.elastickv.embedded.internal.raft.core.Configuration;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
+import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
+import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
 import io.elastickv.jgroupsraft.internal.channel.RaftChannel;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -63,12 +63,7 @@ final class Roster implements EngineRoster {
     private volatile Runnable changed = () -> {};
 
     /** Registers the handler for the statuses of other nodes. */
-    Roster(
-            NodeConfig config,
-            List<String> founders,
-            RaftChannel channel,
-            Supplier<RaftStatus> raft,
-            EngineHost host) {
+    Roster(NodeConfig config, List<String> founders, RaftChannel channel, Supplier<RaftStatus> raft, EngineHost host) {
         this.config = config;
         this.self = config.name();
         this.founders = founders;

@@ -2,7 +2,7 @@ package io.elastickv.jgroupsraft.internal.node;
 
 import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
-import io.elastickv.embedded.internal.placement.plan.PlanSettings;
+import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
 import io.elastickv.jgroupsraft.internal.log.EngineDirectory;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.elastickv.jgroupsraft.internal.protocol;
 
 import io.elastickv.embedded.internal.engine.Identity;
 import io.elastickv.embedded.internal.engine.Members;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Elected;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Vote;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Elected;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Vote;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

@@ -6,17 +6,20 @@ import io.elastickv.embedded.internal.engine.RaftStatus;
 import io.elastickv.embedded.internal.engine.ReadIndex;
 import io.elastickv.embedded.internal.engine.ReplicatedState;
 import io.elastickv.embedded.internal.engine.SnapshotPoint;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Accepted;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Append;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Elected;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Poll;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.ReadRequest;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.ReadResponse;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Received;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Rejected;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.SnapshotOffer;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.TakeOver;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Vote;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftLog;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Accepted;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Append;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Elected;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Poll;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.ReadRequest;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.ReadResponse;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Received;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Rejected;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.SnapshotOffer;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.TakeOver;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Vote;
+import io.elastickv.jgroupsraft.internal.protocol.model.Timing;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -50,7 +53,7 @@ final class Consensus {
     final Timing timing;
     final RaftLog log;
     final ReplicatedState state;
-    final Delivery delivery;
+    final EntryDelivery delivery;
     final Snapshots snapshots;
     final Following following;
     final ForwardedReads forwardedReads;
@@ -80,7 +83,7 @@ final class Consensus {
         log = new RaftLog(raft.log(), start, Members.founders(raft.members()));
         term = Math.max(raft.currentTerm(), log.lastTerm());
         commitIndex = Math.min(log.last(), Math.max(raft.log().commitIndex(), Math.max(start.index(), log.base())));
-        delivery = new Delivery(log, state, start.index());
+        delivery = new EntryDelivery(log, state, start.index());
         if (delivery.hasGap() && log.members().names().equals(List.of(self.name()))) {
             throw new IllegalStateException(
                     "Node " + self.name() + " cannot read its state, and no other member has a copy: "
@@ -168,7 +171,8 @@ final class Consensus {
     }
 
     void send(Address to, RaftMessage body) {
-        raft.send(Wire.encode(to, new Received(address(), self, log.members().clusterId(), term, body)));
+        raft.send(
+                RaftWire.encode(to, new Received(address(), self, log.members().clusterId(), term, body)));
     }
 
     void beginStep(long elapsedNanos) {

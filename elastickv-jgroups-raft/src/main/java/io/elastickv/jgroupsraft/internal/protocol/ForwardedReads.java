@@ -1,8 +1,8 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
 import io.elastickv.embedded.internal.engine.ReadIndex;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.ReadRequest;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.ReadResponse;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.ReadRequest;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.ReadResponse;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;

@@ -227,7 +227,7 @@ public abstract sealed class GuardedRaft extends RAFT permits SafeRaft {
     @Override
     public void initStateMachineFromLog() {}
 
-    /** Does nothing, because {@link Delivery} tracks the proposals. */
+    /** Does nothing, because {@link EntryDelivery} tracks the proposals. */
     @Override
     protected void createRequestTable() {}
 

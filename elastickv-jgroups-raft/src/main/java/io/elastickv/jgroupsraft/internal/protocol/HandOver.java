@@ -1,6 +1,6 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.TakeOver;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.TakeOver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

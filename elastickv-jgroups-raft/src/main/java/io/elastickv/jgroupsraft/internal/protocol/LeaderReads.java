@@ -2,9 +2,9 @@ package io.elastickv.jgroupsraft.internal.protocol;
 
 import io.elastickv.embedded.internal.engine.Identity;
 import io.elastickv.embedded.internal.engine.ReadIndex;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.ReadRequest;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.ReadResponse;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Received;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.ReadRequest;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.ReadResponse;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Received;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;

@@ -2,6 +2,7 @@ package io.elastickv.jgroupsraft.internal.protocol;
 
 import io.elastickv.embedded.internal.engine.Identity;
 import io.elastickv.embedded.internal.engine.Members;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftLog;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;

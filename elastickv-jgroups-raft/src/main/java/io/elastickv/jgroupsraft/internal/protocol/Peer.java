@@ -1,10 +1,11 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
 import io.elastickv.embedded.internal.engine.Identity;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Accepted;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Append;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Rejected;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.SnapshotOffer;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftLog;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Accepted;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Append;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Rejected;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.SnapshotOffer;
 import java.util.List;
 import org.jgroups.Address;
 import org.jgroups.protocols.raft.LogEntry;

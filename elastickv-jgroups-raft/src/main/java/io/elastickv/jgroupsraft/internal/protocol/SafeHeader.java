@@ -14,7 +14,7 @@ import org.jgroups.util.Bits;
 /**
  * An additional message header with the data that jgroups-raft's own headers lack. The header contains the sender's
  * identity, the sender's cluster ID, and up to three numbers. The meaning of the numbers depends on the kind of message
- * (see {@link Wire}). The class is public because JGroups creates its instances.
+ * (see {@link RaftWire}). The class is public because JGroups creates its instances.
  */
 public final class SafeHeader extends RaftHeader {
 

@@ -5,7 +5,8 @@ import io.elastickv.embedded.internal.engine.Identity;
 import io.elastickv.embedded.internal.engine.Members;
 import io.elastickv.embedded.internal.engine.ReadIndex;
 import io.elastickv.embedded.internal.engine.ReplicatedState;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Received;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Received;
+import io.elastickv.jgroupsraft.internal.protocol.model.Timing;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.Objects;
@@ -52,7 +53,7 @@ public final class SafeRaft extends GuardedRaft implements ConsensusProtocol {
         SafeHeader.register();
     }
 
-    private final StepRunner steps = new StepRunner();
+    private final ProtocolSteps steps = new ProtocolSteps();
     private final AtomicBoolean reportedBadMessage = new AtomicBoolean();
     private @Nullable ReplicatedState state;
     private long storageId;
@@ -392,7 +393,7 @@ public final class SafeRaft extends GuardedRaft implements ConsensusProtocol {
     public void handleUpRequest(Message message, RaftHeader header) {
         Received received;
         try {
-            received = Wire.decode(message);
+            received = RaftWire.decode(message);
         } catch (RuntimeException e) {
             if (reportedBadMessage.compareAndSet(false, true)) {
                 LOG.warn("Node {} ignores a Raft message from {}: {}", raft_id, message.getSrc(), e.toString());

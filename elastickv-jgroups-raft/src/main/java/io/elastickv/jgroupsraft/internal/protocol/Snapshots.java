@@ -1,6 +1,7 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
 import io.elastickv.embedded.internal.engine.SnapshotPoint;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftLog;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -1,10 +1,11 @@
 package io.elastickv.jgroupsraft.internal.protocol;
 
 import io.elastickv.embedded.internal.engine.Members;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Elected;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Poll;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Received;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Vote;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftLog;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Elected;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Poll;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Received;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Vote;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.jgroups.Address;

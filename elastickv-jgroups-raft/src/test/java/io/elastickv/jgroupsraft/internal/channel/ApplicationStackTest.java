@@ -11,7 +11,7 @@ import io.elastickv.embedded.FreePorts;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
 import io.elastickv.embedded.internal.transport.LinkFilter;
-import io.elastickv.embedded.internal.transport.RpcFailure;
+import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -71,7 +71,8 @@ class ApplicationStackTest {
     }
 
     private static String forkOfTheManual() throws IOException {
-        Matcher fork = Pattern.compile("<FORK[^>]*/>").matcher(Files.readString(Path.of("../docs/operations/jgroups-raft.md")));
+        Matcher fork = Pattern.compile("<FORK[^>]*/>")
+                .matcher(Files.readString(Path.of("../docs/operations/jgroups-raft.md")));
         assertThat(fork.find()).isTrue();
         return fork.group();
     }

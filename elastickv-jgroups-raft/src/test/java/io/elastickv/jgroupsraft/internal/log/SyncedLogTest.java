@@ -12,10 +12,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.files.FaultyFiles.Unsynced;
-import io.elastickv.embedded.internal.raft.log.LogCorruptException;
-import io.elastickv.embedded.internal.raft.log.LogIoException;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.raft.log.QuietLog;
+import io.elastickv.embedded.internal.raft.log.error.LogCorruptException;
+import io.elastickv.embedded.internal.raft.log.error.LogIoException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -32,7 +32,10 @@ import org.jgroups.protocols.raft.LogEntry;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the log's contract, and each defect of jgroups-raft's own log that docs/internals/jgroups-raft-findings.md lists. */
+/**
+ * Tests the log's contract, and each defect of jgroups-raft's own log that docs/internals/jgroups-raft-findings.md
+ * lists.
+ */
 @QuietLog
 class SyncedLogTest {
 

@@ -3,7 +3,7 @@ package io.elastickv.jgroupsraft.internal.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;

@@ -13,8 +13,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Runs a scenario from docs/internals/jgroups-raft-findings.md on two {@linkplain Variant variants} of the protocol: unmodified
- * jgroups-raft and Elastickv's corrected version. The scenario states the correct behavior in a call of
+ * Runs a scenario from docs/internals/jgroups-raft-findings.md on two {@linkplain Variant variants} of the protocol:
+ * unmodified jgroups-raft and Elastickv's corrected version. The scenario states the correct behavior in a call of
  * {@link Rule#require}. The corrected version must pass the whole scenario. Unmodified jgroups-raft must fail at
  * exactly that call, and any other failure is an error in the test.
  *

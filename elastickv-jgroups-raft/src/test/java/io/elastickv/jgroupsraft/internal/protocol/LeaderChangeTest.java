@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.embedded.internal.engine.ReadIndex;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Elected;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.TakeOver;
 import io.elastickv.jgroupsraft.internal.protocol.SteppedGroup.Node;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Elected;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.TakeOver;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jgroups.Event;

@@ -2,11 +2,12 @@ package io.elastickv.jgroupsraft.internal.protocol;
 
 import static io.elastickv.jgroupsraft.internal.protocol.SimulatedCluster.withBody;
 
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Accepted;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Append;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Received;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Vote;
 import io.elastickv.jgroupsraft.internal.protocol.SimulationChecker.Rule;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Accepted;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Append;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Received;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Vote;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jgroups.protocols.raft.Log;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.embedded.internal.engine.ReadIndex;
 import io.elastickv.embedded.internal.engine.SnapshotPoint;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Append;
 import io.elastickv.jgroupsraft.internal.protocol.SteppedGroup.Directory;
 import io.elastickv.jgroupsraft.internal.protocol.SteppedGroup.Node;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Append;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;

@@ -39,7 +39,7 @@ abstract class Scenario {
         }
 
         boolean isAboutElection() {
-            return message.getHeader(Wire.ELECTION) != null;
+            return message.getHeader(RaftWire.ELECTION) != null;
         }
 
         boolean isAppendWithoutEntries() {
@@ -191,7 +191,7 @@ abstract class Scenario {
         model.getHeaders().forEach(request::putHeader);
         long previousTerm = first == 1 ? 0 : leader.log().get(first - 1).term();
         send(request.putHeader(
-                Wire.RAFT,
+                RaftWire.RAFT,
                 new AppendEntriesRequest(
                         leader.address,
                         leader.raft.currentTerm(),

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.engine.Members;
 import io.elastickv.embedded.internal.engine.SnapshotPoint;
 import io.elastickv.jgroupsraft.internal.protocol.SteppedGroup.Directory;
 import io.elastickv.jgroupsraft.internal.protocol.SteppedGroup.Node;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;

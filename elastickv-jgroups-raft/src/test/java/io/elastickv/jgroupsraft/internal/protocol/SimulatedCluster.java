@@ -3,8 +3,9 @@ package io.elastickv.jgroupsraft.internal.protocol;
 import io.elastickv.embedded.internal.engine.CommittedEntry;
 import io.elastickv.embedded.internal.engine.RaftStatus;
 import io.elastickv.embedded.internal.files.FaultyFiles;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Append;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Received;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Append;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Received;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
@@ -234,7 +235,7 @@ final class SimulatedCluster {
         if (isCut(from.name, to.name) || chance(lossRate)) {
             return;
         }
-        Received sent = Wire.decode(message);
+        Received sent = RaftWire.decode(message);
         do {
             Received copy = chance(shorteningRate) ? shorten(sent) : sent;
             after(1 + random.nextInt(chance(delayRate) ? maxDelayMillis : 10), () -> {
@@ -242,8 +243,8 @@ final class SimulatedCluster {
                     if (TRACE) {
                         trace(from.name + " > " + to.name + " term " + copy.term() + " " + copy.body());
                     }
-                    to.receive(
-                            Wire.encode(to.address, bug.distort(copy, from, to)).setSrc(copy.from()));
+                    to.receive(RaftWire.encode(to.address, bug.distort(copy, from, to))
+                            .setSrc(copy.from()));
                 }
             });
         } while (chance(duplicationRate));

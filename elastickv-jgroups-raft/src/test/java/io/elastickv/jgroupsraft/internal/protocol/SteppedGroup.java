@@ -6,7 +6,8 @@ import io.elastickv.embedded.internal.engine.CommittedEntry;
 import io.elastickv.embedded.internal.engine.RaftStatus;
 import io.elastickv.embedded.internal.engine.ReplicatedState;
 import io.elastickv.embedded.internal.engine.SnapshotPoint;
-import io.elastickv.jgroupsraft.internal.protocol.RaftMessage.Received;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage;
+import io.elastickv.jgroupsraft.internal.protocol.model.RaftMessage.Received;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -326,7 +327,7 @@ final class SteppedGroup {
         Node from = at(sent.getSrc());
         Node to = at(sent.getDest());
         Message message = copyThroughBytes(sent);
-        Received content = Wire.decode(message);
+        Received content = RaftWire.decode(message);
         if (from != null && to != null && !filter.drops(from, to, content.body())) {
             delivered.add(content.body());
             to.election.up(message);

@@ -37,6 +37,6 @@ public final class Account {
     }
 
     void revoke() {
-        user = Rules.parse(user.name(), List.of());
+        user = AclRules.parse(user.name(), List.of());
     }
 }

@@ -36,7 +36,7 @@ final class AclFile {
         Map<String, User> users = new HashMap<>();
         for (int i = 0; i < lines.size(); i++) {
             try {
-                add(Rules.words(lines.get(i)), users, taken);
+                add(AclRules.words(lines.get(i)), users, taken);
             } catch (IllegalArgumentException e) {
                 throw new IllegalArgumentException(
                         "aclFile = " + file + ": line " + (i + 1) + ": " + e.getMessage(), e);
@@ -52,7 +52,7 @@ final class AclFile {
         if (words.size() < 2 || !words.get(0).equals("user")) {
             throw new IllegalArgumentException("expected \"user <name> <rules>\" in UTF-8");
         }
-        User user = Rules.parse(words.get(1), words.subList(2, words.size()));
+        User user = AclRules.parse(words.get(1), words.subList(2, words.size()));
         if (taken.contains(user.name())) {
             throw new IllegalArgumentException(
                     "the builder defines this user too, with user() or password(); define the user either in"

@@ -30,7 +30,7 @@ public final class Users {
      * A dummy user that is checked in place of an unknown user, so that the response time does not reveal which names
      * exist.
      */
-    private static final User DUMMY_USER = Rules.parse("nobody", "off #" + "0".repeat(64));
+    private static final User DUMMY_USER = AclRules.parse("nobody", "off #" + "0".repeat(64));
 
     private final Map<String, User> fixed = new HashMap<>();
     private final @Nullable Path file;
@@ -48,9 +48,9 @@ public final class Users {
         this.file = file;
         defined.forEach(user -> fixed.put(user.name(), user));
         if (password != null) {
-            fixed.put(DEFAULT, Rules.parse(DEFAULT, "on #" + User.hash(password) + EVERYTHING));
+            fixed.put(DEFAULT, AclRules.parse(DEFAULT, "on #" + User.hash(password) + EVERYTHING));
         } else if (defined.isEmpty() && file == null) {
-            fixed.put(DEFAULT, Rules.parse(DEFAULT, "on nopass" + EVERYTHING));
+            fixed.put(DEFAULT, AclRules.parse(DEFAULT, "on nopass" + EVERYTHING));
         }
         load();
     }
@@ -71,7 +71,7 @@ public final class Users {
                     + "no user is on (enabled), so no client could connect; add the rule 'on' to at least"
                     + " one user");
         }
-        users.putIfAbsent(DEFAULT, Rules.parse(DEFAULT, "off"));
+        users.putIfAbsent(DEFAULT, AclRules.parse(DEFAULT, "off"));
         Map<String, Account> ended = new HashMap<>(accounts);
         Map<String, Account> next = new TreeMap<>();
         users.forEach((name, user) -> {

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 public final class Vocabulary {
 
     /** The ACL categories, in the order in which Redis lists them. */
-    public static final List<String> CATEGORIES = Rules.words("keyspace read write set sortedset list hash string"
+    public static final List<String> CATEGORIES = AclRules.words("keyspace read write set sortedset list hash string"
             + " bitmap hyperloglog geo stream pubsub admin fast slow blocking dangerous connection transaction"
             + " scripting");
 
@@ -41,7 +41,7 @@ public final class Vocabulary {
                 return new String(Objects.requireNonNull(in, "commands.txt").readAllBytes(), UTF_8)
                         .lines()
                         .filter(line -> !line.startsWith("#"))
-                        .flatMap(line -> Rules.words(line).stream())
+                        .flatMap(line -> AclRules.words(line).stream())
                         .collect(Collectors.toUnmodifiableSet());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

@@ -3,8 +3,8 @@ package io.elastickv.redis.internal.blocking;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
-import io.elastickv.api.internal.Backoff;
-import io.elastickv.redis.internal.command.Failures;
+import io.elastickv.embedded.internal.common.Backoff;
+import io.elastickv.redis.internal.command.ErrorReplies;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
@@ -258,7 +258,7 @@ public final class BlockedClients {
         if (woken != null && (cause instanceof UnavailableException || cause instanceof OverloadedException)) {
             continueOrEnd(waiter);
         } else {
-            finish(waiter, Failures.replyTo(cause));
+            finish(waiter, ErrorReplies.replyTo(cause));
         }
     }
 

@@ -22,7 +22,7 @@ public abstract class Arguments {
     }
 
     /** Returns the given arguments for a command that runs in the given database. */
-    static Arguments of(byte[][] arguments, int database) {
+    public static Arguments of(byte[][] arguments, int database) {
         return new Arguments(arguments) {
             @Override
             public int database() {
@@ -86,7 +86,7 @@ public abstract class Arguments {
     }
 
     /** Returns an argument decoded with one character per byte, which is the form in which user names are stored. */
-    final String latin1(int index) {
+    public final String latin1(int index) {
         return new String(arguments[index], ISO_8859_1);
     }
 

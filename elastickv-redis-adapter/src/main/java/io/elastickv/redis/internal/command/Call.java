@@ -3,6 +3,8 @@ package io.elastickv.redis.internal.command;
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.redis.internal.acl.User;
+import io.elastickv.redis.internal.command.pipeline.CommandUnits;
+import io.elastickv.redis.internal.command.spec.DataCommand;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -79,7 +81,7 @@ public abstract class Call extends Arguments {
 
     /** Completes the call with the error reply that corresponds to {@code failure}. */
     public final void fail(Throwable failure) {
-        reply(Failures.replyTo(failure));
+        reply(ErrorReplies.replyTo(failure));
     }
 
     /** Completes the call when {@code future} completes, converting the future's value with {@code toReply}. */

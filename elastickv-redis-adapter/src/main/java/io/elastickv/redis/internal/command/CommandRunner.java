@@ -6,11 +6,24 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Limits;
 import io.elastickv.api.Transaction;
-import io.elastickv.api.internal.ClusterFeature;
-import io.elastickv.api.internal.HiddenKeys;
-import io.elastickv.api.internal.KeyEviction;
-import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.shared.HiddenKeys;
+import io.elastickv.embedded.internal.shared.KeyEviction;
+import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.redis.internal.acl.User;
+import io.elastickv.redis.internal.command.leader.Execution;
+import io.elastickv.redis.internal.command.leader.LeaderRequest;
+import io.elastickv.redis.internal.command.leader.ReplyCodec;
+import io.elastickv.redis.internal.command.leader.RequestSizes;
+import io.elastickv.redis.internal.command.multi.FallbackTransactions;
+import io.elastickv.redis.internal.command.multi.TransactionLimiter;
+import io.elastickv.redis.internal.command.multi.Watches;
+import io.elastickv.redis.internal.command.pipeline.SharedWrites;
+import io.elastickv.redis.internal.command.spec.CommandSpec;
+import io.elastickv.redis.internal.command.spec.CommandTable;
+import io.elastickv.redis.internal.command.spec.DataCommand;
+import io.elastickv.redis.internal.command.spec.Handler;
+import io.elastickv.redis.internal.command.string.HyperLogLogCommands;
 import io.elastickv.redis.internal.memory.WorkMemory;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
@@ -49,7 +62,7 @@ public final class CommandRunner {
     private static final Bytes DECLINED = Bytes.empty();
 
     /** The groups of commands that store nothing but strings, and therefore work before cluster version 3. */
-    static final Set<String> STRING_GROUPS = Set.of("string", "generic", "bitmap");
+    public static final Set<String> STRING_GROUPS = Set.of("string", "generic", "bitmap");
 
     /** The text that the store puts before the message of a limit that a function has exceeded. */
     private static final String THROWN =
@@ -107,7 +120,7 @@ public final class CommandRunner {
      * Like {@link #store()}, but the futures may complete on the node's event loops. A dependent stage may only pass a
      * reply to its connection or start another asynchronous operation.
      */
-    AsyncKeyValueStore directStore() {
+    public AsyncKeyValueStore directStore() {
         return directStore;
     }
 
@@ -127,7 +140,7 @@ public final class CommandRunner {
     }
 
     /** Returns the error for a feature that needs cluster version 3. */
-    static CommandException unsupported(String feature) {
+    public static CommandException unsupported(String feature) {
         return UpgradeErrors.needsVersion(ClusterFeature.COLLECTIONS, feature);
     }
 
@@ -147,13 +160,13 @@ public final class CommandRunner {
     }
 
     /** Returns the node's internal operations, which themselves wait for the cluster version that they need. */
-    NodeInternals internals() {
+    public NodeInternals internals() {
         return internals != null ? internals : require(Databases.FEATURE);
     }
 
     /** Runs one command for a call. See {@link Call#attempt}. */
     CompletableFuture<Reply> run(Call call, byte[][] command, @Nullable Bytes wokenBy) {
-        Request.Step step = new Request.Step(command, call.database(), call.resp3());
+        LeaderRequest.Step step = new LeaderRequest.Step(command, call.database(), call.resp3());
         CommandSpec spec = table.find(command);
         if (spec != null
                 && SharedWrites.accepts(spec.fullName(), command)
@@ -171,10 +184,10 @@ public final class CommandRunner {
      *
      * @param bytes the total length of the paged strings
      */
-    CompletableFuture<Reply> readPaged(Call call, List<Bytes> keys, long bytes) {
-        Request.Step step = new Request.Step(call.arguments(), call.database(), call.resp3());
+    public CompletableFuture<Reply> readPaged(Call call, List<Bytes> keys, long bytes) {
+        LeaderRequest.Step step = new LeaderRequest.Step(call.arguments(), call.database(), call.resp3());
         return submit(
-                        new Request(
+                        new LeaderRequest(
                                 List.of(step),
                                 true,
                                 null,
@@ -195,9 +208,9 @@ public final class CommandRunner {
      * Runs pipelined calls in one request. If the request fails as a whole because of a limit or a full node, the calls
      * run one after another, so that each call gets the reply that it would have got alone.
      */
-    void runAll(List<? extends Call> calls) {
+    public void runAll(List<? extends Call> calls) {
         Futures.whenDone(runTogether(calls), (result, failure) -> {
-            if (failure != null && !Failures.mayConcernOneCommand(failure)) {
+            if (failure != null && !ErrorReplies.mayConcernOneCommand(failure)) {
                 calls.forEach(call -> call.fail(failure));
             } else if (result instanceof Reply.Array all) {
                 for (int i = 0; i < calls.size(); i++) {
@@ -210,9 +223,9 @@ public final class CommandRunner {
     }
 
     /** Runs pipelined calls of one user in one request, without completing the calls. */
-    CompletableFuture<Reply> runTogether(List<? extends Call> calls) {
-        List<Request.Step> steps = new ArrayList<>(calls.size());
-        calls.forEach(call -> steps.add(new Request.Step(call.arguments(), call.database(), call.resp3())));
+    public CompletableFuture<Reply> runTogether(List<? extends Call> calls) {
+        List<LeaderRequest.Step> steps = new ArrayList<>(calls.size());
+        calls.forEach(call -> steps.add(new LeaderRequest.Step(call.arguments(), call.database(), call.resp3())));
         return run(calls.get(0).user(), steps, false, null, Map.of());
     }
 
@@ -220,8 +233,8 @@ public final class CommandRunner {
         if (index < calls.size()) {
             Call call = calls.get(index);
             Futures.whenDone(run(call, call.arguments(), null), (reply, failure) -> {
-                Reply own = failure == null ? reply : Failures.replyTo(failure);
-                Reply refusal = own instanceof Reply.Failure error ? Failures.refusalAfter(error) : null;
+                Reply own = failure == null ? reply : ErrorReplies.replyTo(failure);
+                Reply refusal = own instanceof Reply.Failure error ? ErrorReplies.refusalAfter(error) : null;
                 call.reply(own);
                 if (refusal == null) {
                     runOneByOne(calls, index + 1);
@@ -233,9 +246,9 @@ public final class CommandRunner {
     }
 
     /** Runs commands atomically. The future completes with the result of {@link Execution#execute()}. */
-    CompletableFuture<Reply> run(
+    public CompletableFuture<Reply> run(
             @Nullable User user,
-            List<Request.Step> steps,
+            List<LeaderRequest.Step> steps,
             boolean mayBlock,
             @Nullable Bytes wokenBy,
             Map<Bytes, Watches.Seen> watched) {
@@ -244,7 +257,7 @@ public final class CommandRunner {
         String feature = null;
         String newFeature = null;
         try {
-            for (Request.Step step : steps) {
+            for (LeaderRequest.Step step : steps) {
                 CommandSpec spec = table.resolve(step.arguments());
                 if (!supportsCollections() && !STRING_GROUPS.contains(spec.group())) {
                     feature = "the command '" + spec.fullName() + "'";
@@ -264,32 +277,35 @@ public final class CommandRunner {
         }
         List<Bytes> keys = distinct.isEmpty() ? List.of(unusedKey()) : List.copyOf(distinct);
         String rules = scripts ? Permissions.rulesForScripts(user) : "";
-        Request request = new Request(
+        LeaderRequest request = new LeaderRequest(
                 steps, mayBlock, wokenBy, rules, watched, table.hints().thresholds());
         if (newFeature != null) {
-            return versions.whenActive(ClusterFeature.HYPERLOGLOG, newFeature).thenCompose(active -> submit(request, keys));
+            return versions.whenActive(ClusterFeature.HYPERLOGLOG, newFeature)
+                    .thenCompose(active -> submit(request, keys));
         }
         return feature == null ? submit(request, keys) : submitIfSupported(feature, request, keys);
     }
 
-    private CompletableFuture<Reply> submitWrites(Bytes key, List<Request.Step> steps) {
+    private CompletableFuture<Reply> submitWrites(Bytes key, List<LeaderRequest.Step> steps) {
         return submit(
-                new Request(steps, false, null, "", Map.of(), table.hints().thresholds()), List.of(key));
+                new LeaderRequest(
+                        steps, false, null, "", Map.of(), table.hints().thresholds()),
+                List.of(key));
     }
 
-    private CompletableFuture<Reply> submitIfSupported(String feature, Request request, List<Bytes> keys) {
+    private CompletableFuture<Reply> submitIfSupported(String feature, LeaderRequest request, List<Bytes> keys) {
         return whenVersionKnown().thenCompose(known -> {
             require(feature);
             return submit(request, keys);
         });
     }
 
-    private CompletableFuture<Reply> submit(Request request, List<Bytes> keys) {
+    private CompletableFuture<Reply> submit(LeaderRequest request, List<Bytes> keys) {
         return submit(request, keys, limiter, 0);
     }
 
     private CompletableFuture<Reply> submit(
-            Request request, List<Bytes> keys, TransactionLimiter queue, long replyBytes) {
+            LeaderRequest request, List<Bytes> keys, TransactionLimiter queue, long replyBytes) {
         Reply refusal = RequestSizes.refusalOf(table, request, keys.size());
         if (refusal != null) {
             return CompletableFuture.completedFuture(refusal);
@@ -330,7 +346,7 @@ public final class CommandRunner {
         return HiddenKeys.of(HiddenKeys.SETTING, ThreadLocalRandom.current().nextInt(KeySlot.COUNT), new byte[0]);
     }
 
-    private CompletableFuture<Reply> call(Request request, List<Bytes> keys, Bytes argument, Duration timeout) {
+    private CompletableFuture<Reply> call(LeaderRequest request, List<Bytes> keys, Bytes argument, Duration timeout) {
         long startNanos = System.nanoTime();
         return Objects.requireNonNull(internals)
                 .call(FUNCTION, keys, argument, timeout)
@@ -343,7 +359,7 @@ public final class CommandRunner {
                 });
     }
 
-    private CompletableFuture<Reply> runHere(Request request, List<Bytes> keys, Duration timeout) {
+    private CompletableFuture<Reply> runHere(LeaderRequest request, List<Bytes> keys, Duration timeout) {
         Function<Transaction, Reply> body = transaction -> {
             Execution execution = new Execution(table, request, transaction, keys, clock, server.timeout());
             Reply reply;
@@ -367,7 +383,7 @@ public final class CommandRunner {
 
     /** Implements the registered function. */
     private Bytes serve(Transaction transaction, List<Bytes> keys, Bytes argument) {
-        Request request = Request.decode(argument);
+        LeaderRequest request = LeaderRequest.decode(argument);
         if (request == null || !knowsCommandsOf(request)) {
             return DECLINED;
         }
@@ -391,8 +407,8 @@ public final class CommandRunner {
                 ReplyCodec.encode(withCounts ? execution.lookups().appendTo(reply) : reply), DECLINED);
     }
 
-    private boolean knowsCommandsOf(Request request) {
-        for (Request.Step step : request.steps()) {
+    private boolean knowsCommandsOf(LeaderRequest request) {
+        for (LeaderRequest.Step step : request.steps()) {
             CommandSpec spec = table.find(step.arguments());
             if (spec == null || spec.dataCommand() == null || !spec.accepts(step.arguments().length)) {
                 return false;

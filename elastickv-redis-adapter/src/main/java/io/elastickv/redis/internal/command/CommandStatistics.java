@@ -29,7 +29,7 @@ public final class CommandStatistics {
         rejected.increment();
     }
 
-    void reset() {
+    public void reset() {
         calls.reset();
         nanos.reset();
         rejected.reset();
@@ -37,7 +37,7 @@ public final class CommandStatistics {
     }
 
     /** Returns the statistics in Redis's format, or an empty string if no call has been recorded. */
-    String describe() {
+    public String describe() {
         long count = calls.sum();
         if (count == 0 && rejected.sum() == 0) {
             return "";

@@ -1,8 +1,30 @@
 package io.elastickv.redis.internal.command;
 
-import io.elastickv.api.internal.ClusterFeature;
-import io.elastickv.api.internal.KeyEviction;
-import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.shared.KeyEviction;
+import io.elastickv.embedded.internal.shared.NodeInternals;
+import io.elastickv.redis.internal.command.admin.AclCommands;
+import io.elastickv.redis.internal.command.admin.ClientCommands;
+import io.elastickv.redis.internal.command.admin.ClusterCommands;
+import io.elastickv.redis.internal.command.admin.CommandCommands;
+import io.elastickv.redis.internal.command.admin.ConfigCommands;
+import io.elastickv.redis.internal.command.admin.ConnectionCommands;
+import io.elastickv.redis.internal.command.admin.FunctionCommands;
+import io.elastickv.redis.internal.command.admin.ServerCommands;
+import io.elastickv.redis.internal.command.admin.UnsupportedCommands;
+import io.elastickv.redis.internal.command.key.ExpiryCommands;
+import io.elastickv.redis.internal.command.key.KeyCommands;
+import io.elastickv.redis.internal.command.key.MemoryCommands;
+import io.elastickv.redis.internal.command.key.ObjectCommands;
+import io.elastickv.redis.internal.command.key.ScanCommands;
+import io.elastickv.redis.internal.command.key.ScriptScans;
+import io.elastickv.redis.internal.command.multi.TransactionCommands;
+import io.elastickv.redis.internal.command.spec.CommandTable;
+import io.elastickv.redis.internal.command.string.HyperLogLogCommands;
+import io.elastickv.redis.internal.command.string.LcsCommand;
+import io.elastickv.redis.internal.command.string.NumberCommands;
+import io.elastickv.redis.internal.command.string.RangeCommands;
+import io.elastickv.redis.internal.command.string.StringCommands;
 import io.elastickv.redis.internal.data.BitCommands;
 import io.elastickv.redis.internal.data.HashCommands;
 import io.elastickv.redis.internal.data.ListCommands;
@@ -29,7 +51,8 @@ public final class Commands {
         LcsCommand.define(table);
         NodeInternals internals = NodeInternals.find(server.node()).orElse(null);
         BitCommands.define(table, () -> internals != null && internals.supportsCollections());
-        new HyperLogLogCommands(() -> internals != null && internals.isActive(ClusterFeature.HYPERLOGLOG)).define(table);
+        new HyperLogLogCommands(() -> internals != null && internals.isActive(ClusterFeature.HYPERLOGLOG))
+                .define(table);
         HashCommands.define(table);
         ListCommands.define(table);
         SetCommands.define(table);

@@ -4,7 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Limits;
 import io.elastickv.api.UnsafeBytes;
-import io.elastickv.api.internal.HiddenKeys;
+import io.elastickv.embedded.internal.shared.HiddenKeys;
 
 /**
  * Maps the key names of the 16 Redis databases to the keys of the store. A name in database 0 is itself the store key.
@@ -16,7 +16,7 @@ public final class Databases {
     public static final int COUNT = 16;
 
     /** The name of the feature in the error that a cluster returns before it supports databases. */
-    static final String FEATURE = "a database other than 0";
+    public static final String FEATURE = "a database other than 0";
 
     private Databases() {}
 
@@ -33,7 +33,7 @@ public final class Databases {
     }
 
     /** Returns whether a database can hold a key with the given name. */
-    static boolean isValid(int database, byte[] name) {
+    public static boolean isValid(int database, byte[] name) {
         return hasValidLength(database, name) && (database != 0 || !HiddenKeys.isHidden(name));
     }
 
@@ -64,7 +64,7 @@ public final class Databases {
     }
 
     /** Returns the space of {@link HiddenKeys} that holds the keys of a database. */
-    static byte space(int database) {
+    public static byte space(int database) {
         return database == 0 ? HiddenKeys.VISIBLE : HiddenKeys.database(database);
     }
 
@@ -73,7 +73,7 @@ public final class Databases {
      *
      * @throws CommandException if the argument is not an integer from 0 to 15
      */
-    static int index(Arguments arguments, int position) {
+    public static int index(Arguments arguments, int position) {
         int index = arguments.int32(position);
         if (index < 0 || index >= COUNT) {
             throw new CommandException("ERR DB index is out of range");

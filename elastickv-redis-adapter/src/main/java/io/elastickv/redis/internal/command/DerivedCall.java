@@ -6,13 +6,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A call that the adapter makes on behalf of a client's call, and whose reply goes to a callback. */
-final class DerivedCall extends Call {
+public final class DerivedCall extends Call {
 
     private final Call origin;
     private final int database;
     private final Consumer<Reply> callback;
 
-    DerivedCall(Call origin, byte[][] arguments, int database, Consumer<Reply> callback) {
+    public DerivedCall(Call origin, byte[][] arguments, int database, Consumer<Reply> callback) {
         super(arguments);
         this.origin = origin;
         this.database = database;

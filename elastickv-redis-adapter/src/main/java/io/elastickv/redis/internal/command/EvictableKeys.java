@@ -7,8 +7,9 @@ import io.elastickv.api.Limits;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.WriteResult;
-import io.elastickv.api.internal.EvictionMarks;
-import io.elastickv.api.internal.KeyEviction;
+import io.elastickv.embedded.internal.shared.EvictionMarks;
+import io.elastickv.embedded.internal.shared.KeyEviction;
+import io.elastickv.redis.internal.command.spec.CommandSpec;
 import java.util.concurrent.CompletableFuture;
 
 /** Tells the node's {@link KeyEviction} which keys the clients use, for commands that run without a transaction. */
@@ -31,7 +32,7 @@ public final class EvictableKeys {
     }
 
     /** Writes a string like {@link AsyncKeyValueStore#put}, together with the key's mark if the key needs a mark. */
-    static CompletableFuture<WriteResult> put(
+    public static CompletableFuture<WriteResult> put(
             KeyEviction eviction, AsyncKeyValueStore store, Bytes key, Bytes value, PutOptions options) {
         if (EvictionMarks.isNeeded(key, value, eviction.minMarkedBytes())) {
             Bytes mark = UnsafeBytes.wrap(EvictionMarks.markOf(UnsafeBytes.array(key)));

@@ -1,6 +1,6 @@
 package io.elastickv.redis.internal.command;
 
-import io.elastickv.api.internal.BatchTrigger;
+import io.elastickv.embedded.internal.common.BatchTrigger;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -21,7 +21,7 @@ public final class Futures {
     }
 
     /** Returns timers that run on an executor. Once the executor has been shut down, tasks run at once. */
-    static BatchTrigger.Delays delaysOn(ScheduledExecutorService executor) {
+    public static BatchTrigger.Delays delaysOn(ScheduledExecutorService executor) {
         return (nanos, task) -> {
             try {
                 Future<?> timer = executor.schedule(task, nanos, TimeUnit.NANOSECONDS);

@@ -3,9 +3,12 @@ package io.elastickv.redis.internal.command;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeyInfo;
 import io.elastickv.api.Transaction;
-import io.elastickv.api.internal.HiddenKeys;
-import io.elastickv.api.internal.collection.Keyspace;
+import io.elastickv.embedded.internal.collection.Keyspace;
+import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.redis.internal.acl.User;
+import io.elastickv.redis.internal.command.leader.Execution;
+import io.elastickv.redis.internal.command.spec.CommandSpec;
+import io.elastickv.redis.internal.command.spec.DataCommand;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
 import java.util.List;
@@ -31,7 +34,8 @@ public final class Invocation extends Arguments {
 
     private Runnable scriptTimeCheck = () -> {};
 
-    Invocation(Execution execution, byte[][] arguments, int database, boolean resp3, @Nullable Invocation script) {
+    public Invocation(
+            Execution execution, byte[][] arguments, int database, boolean resp3, @Nullable Invocation script) {
         super(arguments);
         this.execution = execution;
         this.database = database;
@@ -242,11 +246,11 @@ public final class Invocation extends Arguments {
     }
 
     /** Selects the database for the remaining commands of the script that called this command. */
-    void select(int index) {
+    public void select(int index) {
         Objects.requireNonNull(script).scriptDatabase = index;
     }
 
-    Execution execution() {
+    public Execution execution() {
         return execution;
     }
 }

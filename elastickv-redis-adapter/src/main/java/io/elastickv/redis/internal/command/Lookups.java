@@ -1,6 +1,7 @@
 package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.redis.internal.command.spec.CommandSpec;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
@@ -57,7 +58,7 @@ public final class Lookups {
     }
 
     /** Counts a command that has just run at the leader, unless {@link #countReply} will count the command. */
-    void count(CommandSpec spec, Invocation in, Reply reply) {
+    public void count(CommandSpec spec, Invocation in, Reply reply) {
         if (isShown(spec, reply)) {
             if (in.inScript()) {
                 long found = found(spec, reply);

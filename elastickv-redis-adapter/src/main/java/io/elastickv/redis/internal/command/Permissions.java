@@ -2,6 +2,9 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.redis.internal.acl.Access;
 import io.elastickv.redis.internal.acl.User;
+import io.elastickv.redis.internal.command.spec.CommandDescriptions;
+import io.elastickv.redis.internal.command.spec.CommandSpec;
+import io.elastickv.redis.internal.command.spec.KeySpec;
 import org.jspecify.annotations.Nullable;
 
 /** Checks commands against a user's ACL rules. The error replies use the wording of Redis 7.0. */
@@ -69,12 +72,12 @@ public final class Permissions {
      * Returns whether the user may run the command. Commands that need no authentication are always allowed, because a
      * client could otherwise not switch to another user.
      */
-    static boolean mayRun(User user, CommandSpec spec) {
+    public static boolean mayRun(User user, CommandSpec spec) {
         return user.mayRun(spec.fullName(), () -> CommandDescriptions.categories(spec)) || spec.withoutPassword();
     }
 
     /** Returns the first channel or pattern that the user may not use, or null. Unsubscribing is always allowed. */
-    static byte @Nullable [] forbiddenChannel(User user, CommandSpec spec, byte[][] arguments) {
+    public static byte @Nullable [] forbiddenChannel(User user, CommandSpec spec, byte[][] arguments) {
         int last = switch (spec.name()) {
             case "publish", "spublish" -> 1;
             case "subscribe", "psubscribe", "ssubscribe" -> arguments.length - 1;
@@ -89,7 +92,7 @@ public final class Permissions {
     }
 
     /** Returns the first key that the user may not access as the command requires, or null if all keys are allowed. */
-    static byte @Nullable [] forbiddenKey(User user, CommandSpec spec, byte[][] arguments) {
+    public static byte @Nullable [] forbiddenKey(User user, CommandSpec spec, byte[][] arguments) {
         for (KeySpec part : spec.keys()) {
             if (part.notKeys()) {
                 continue;

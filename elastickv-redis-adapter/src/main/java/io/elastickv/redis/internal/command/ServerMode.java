@@ -1,5 +1,7 @@
 package io.elastickv.redis.internal.command;
 
+import io.elastickv.redis.internal.command.spec.Handler;
+
 /** How an adapter presents itself to clients. The public enum {@code RedisAdapter.Mode} describes the modes. */
 public enum ServerMode {
     STANDALONE,
@@ -7,11 +9,11 @@ public enum ServerMode {
     HYBRID;
 
     /** Answers the commands that exist only in Redis Cluster while the adapter is in standalone mode. */
-    static final Handler NO_CLUSTER =
+    public static final Handler NO_CLUSTER =
             call -> call.fail(new CommandException("ERR This instance has cluster support disabled"));
 
     /** Returns the name of the mode in the replies of {@code INFO} and {@code HELLO}. */
-    String redisName() {
+    public String redisName() {
         return this == STANDALONE ? "standalone" : "cluster";
     }
 }

@@ -19,13 +19,13 @@ public final class Statistics {
     public final LongAdder evictedClients = new LongAdder();
 
     /** The number of reads of keys that existed. See {@link Lookups}. */
-    final LongAdder hits = new LongAdder();
+    public final LongAdder hits = new LongAdder();
 
     /** The number of reads of keys that did not exist. */
-    final LongAdder misses = new LongAdder();
+    public final LongAdder misses = new LongAdder();
 
     /** The number of error replies. */
-    final LongAdder errorReplies = new LongAdder();
+    public final LongAdder errorReplies = new LongAdder();
 
     /** The number of accepted connections. */
     public final LongAdder connections = new LongAdder();
@@ -51,7 +51,7 @@ public final class Statistics {
     }
 
     /** Returns the number of error replies for each error code. */
-    SortedMap<String, Long> errors() {
+    public SortedMap<String, Long> errors() {
         SortedMap<String, Long> result = new TreeMap<>();
         errors.forEach((code, count) -> result.put(code, count.sum()));
         return result;

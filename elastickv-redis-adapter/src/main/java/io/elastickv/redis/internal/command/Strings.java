@@ -6,15 +6,15 @@ import io.elastickv.api.KeyInfo;
 import io.elastickv.api.Limits;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.VersionedValue;
-import io.elastickv.api.internal.collection.Head;
-import io.elastickv.api.internal.collection.StringValue;
-import io.elastickv.api.internal.collection.ValueType;
-import io.elastickv.api.internal.collection.WrongTypeException;
+import io.elastickv.embedded.internal.collection.Head;
+import io.elastickv.embedded.internal.collection.StringValue;
+import io.elastickv.embedded.internal.collection.ValueType;
+import io.elastickv.embedded.internal.collection.WrongTypeException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes string values for data commands and their shortcuts, and enforces the limits of strings. */
-final class Strings {
+public final class Strings {
 
     private static final byte[] EMPTY = new byte[0];
 
@@ -24,7 +24,7 @@ final class Strings {
     private Strings() {}
 
     /** Returns the string of a key, or null if the key does not exist. The caller must not modify the array. */
-    static byte @Nullable [] get(Invocation in, Bytes key) {
+    public static byte @Nullable [] get(Invocation in, Bytes key) {
         Bytes value = in.keyspace().getString(key);
         if (value == null) {
             return null;
@@ -34,13 +34,13 @@ final class Strings {
     }
 
     /** Returns the string of a key, or an empty array if the key does not exist. */
-    static byte[] getOrEmpty(Invocation in, Bytes key) {
+    public static byte[] getOrEmpty(Invocation in, Bytes key) {
         byte[] value = get(in, key);
         return value == null ? EMPTY : value;
     }
 
     /** Returns the length of a key's string, or 0 if the key does not exist. A long stored string is not read. */
-    static long length(Invocation in, Bytes key) {
+    public static long length(Invocation in, Bytes key) {
         if (in.keyspace().changeCount() == 0) {
             int stored =
                     in.transaction().metadata(key).map(KeyInfo::valueLength).orElse(0);
@@ -52,19 +52,19 @@ final class Strings {
     }
 
     /** Returns whether a plain read has found the head of a paged string, which only a transaction can read. */
-    static boolean isPaged(Bytes key, @Nullable VersionedValue found) {
+    public static boolean isPaged(Bytes key, @Nullable VersionedValue found) {
         return found != null
                 && Head.isHead(key, found.value())
                 && Head.typeOf(key, found.value()) == ValueType.PAGED_STRING;
     }
 
     /** Returns the length of the paged string that a plain read has found, or 0 for any other result. */
-    static int pagedLength(Bytes key, @Nullable VersionedValue found) {
+    public static int pagedLength(Bytes key, @Nullable VersionedValue found) {
         return found != null && isPaged(key, found) ? StringValue.lengthOf(found.value()) : 0;
     }
 
     /** Writes a string, and reports the event {@code event} for it. */
-    static void put(Invocation in, Bytes key, byte[] value, Expiry expiry, String event) {
+    public static void put(Invocation in, Bytes key, byte[] value, Expiry expiry, String event) {
         checkLength(value.length);
         in.keyspace().putString(key, UnsafeBytes.wrap(value), expiry);
         in.execution().written(key, value.length);
@@ -77,7 +77,7 @@ final class Strings {
      *
      * @throws WrongTypeException if the key holds a collection
      */
-    static byte @Nullable [] of(Bytes key, Optional<VersionedValue> found) {
+    public static byte @Nullable [] of(Bytes key, Optional<VersionedValue> found) {
         return found.isEmpty()
                 ? null
                 : UnsafeBytes.array(Head.decodeString(key, found.get().value()));
@@ -88,12 +88,12 @@ final class Strings {
      *
      * @throws CommandException if the string is too long
      */
-    static Bytes stored(Bytes key, byte[] string) {
+    public static Bytes stored(Bytes key, byte[] string) {
         checkLength(string.length);
         return Head.encodeString(key, UnsafeBytes.wrap(string));
     }
 
-    static void checkLength(long length) {
+    public static void checkLength(long length) {
         if (length > Limits.MAX_VALUE_BYTES) {
             throw new CommandException("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
         }

@@ -1,9 +1,10 @@
 package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.UpgradeStatus;
-import io.elastickv.api.internal.ClusterFeature;
-import io.elastickv.api.internal.HiddenKeys;
-import io.elastickv.api.internal.NodeInternals;
+import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.shared.HiddenKeys;
+import io.elastickv.embedded.internal.shared.NodeInternals;
+import io.elastickv.redis.internal.command.spec.Handler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Decides whether a command that needs an inactive {@link ClusterFeature} gets a Redis error at once, or waits because
  * the node has not learned the cluster's version yet. The node does the waiting. Thread-safe.
  */
-final class UpgradeErrors {
+public final class UpgradeErrors {
 
     private final Server server;
     private final @Nullable NodeInternals internals;
@@ -49,14 +50,14 @@ final class UpgradeErrors {
     }
 
     /** Returns the error for a feature that needs a cluster version which is not active. */
-    static CommandException needsVersion(ClusterFeature feature, String subject) {
+    public static CommandException needsVersion(ClusterFeature feature, String subject) {
         return new CommandException("ERR " + subject + " needs cluster version " + feature.version()
                 + ", which is not active yet: finish the upgrade of all nodes");
     }
 
     /**
-     * Returns a future that completes when this node knows that the feature is active. The future fails at once
-     * if the upgrade is on hold or a node runs an older release.
+     * Returns a future that completes when this node knows that the feature is active. The future fails at once if the
+     * upgrade is on hold or a node runs an older release.
      */
     CompletableFuture<?> whenActive(ClusterFeature feature, String subject) {
         NodeInternals node = internals;
@@ -141,6 +142,7 @@ final class UpgradeErrors {
 
     private static boolean isBeforeUpgrade(UpgradeStatus status, ClusterFeature feature) {
         return !feature.isIn(status.activeVersion())
-                && (status.held() || status.nodeVersions().values().stream().anyMatch(version -> !feature.isIn(version)));
+                && (status.held()
+                        || status.nodeVersions().values().stream().anyMatch(version -> !feature.isIn(version)));
     }
 }

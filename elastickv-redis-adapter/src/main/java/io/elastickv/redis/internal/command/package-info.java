@@ -1,8 +1,4 @@
-/**
- * The Redis command table, the command handlers and their help texts.
- *
- * <p>This package is large because each family of Redis commands has its own class.
- */
+/** The Redis command table, the command handlers and their help texts. */
 @NullMarked
 package io.elastickv.redis.internal.command;
 

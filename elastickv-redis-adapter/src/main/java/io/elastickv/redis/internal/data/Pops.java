@@ -1,7 +1,7 @@
 package io.elastickv.redis.internal.data;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.api.internal.collection.ValueType;
+import io.elastickv.embedded.internal.collection.ValueType;
 import io.elastickv.redis.internal.command.CommandException;
 import io.elastickv.redis.internal.command.Databases;
 import io.elastickv.redis.internal.command.Invocation;

@@ -1,7 +1,7 @@
 package io.elastickv.redis.internal.data;
 
-import io.elastickv.api.internal.CallMemory;
-import io.elastickv.api.internal.collection.HeapLimits;
+import io.elastickv.embedded.internal.collection.HeapLimits;
+import io.elastickv.embedded.internal.shared.CallMemory;
 import io.elastickv.redis.internal.command.CommandException;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;

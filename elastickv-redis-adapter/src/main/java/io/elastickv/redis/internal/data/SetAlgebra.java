@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
-import io.elastickv.api.internal.collection.SetValue;
+import io.elastickv.embedded.internal.collection.SetValue;
 import io.elastickv.redis.internal.command.Ascii;
 import io.elastickv.redis.internal.command.CommandException;
 import io.elastickv.redis.internal.command.Invocation;

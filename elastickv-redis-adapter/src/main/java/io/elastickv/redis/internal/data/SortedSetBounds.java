@@ -1,6 +1,6 @@
 package io.elastickv.redis.internal.data;
 
-import io.elastickv.api.internal.collection.SortedSetValue;
+import io.elastickv.embedded.internal.collection.SortedSetValue;
 import io.elastickv.redis.internal.command.CommandException;
 import io.elastickv.redis.internal.command.Invocation;
 import java.util.Arrays;

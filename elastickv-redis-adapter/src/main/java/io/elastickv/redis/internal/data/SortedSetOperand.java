@@ -1,10 +1,10 @@
 package io.elastickv.redis.internal.data;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.api.internal.collection.SetValue;
-import io.elastickv.api.internal.collection.SortedSetValue;
-import io.elastickv.api.internal.collection.SortedSetValue.Scored;
-import io.elastickv.api.internal.collection.ValueType;
+import io.elastickv.embedded.internal.collection.SetValue;
+import io.elastickv.embedded.internal.collection.SortedSetValue;
+import io.elastickv.embedded.internal.collection.SortedSetValue.Scored;
+import io.elastickv.embedded.internal.collection.ValueType;
 import io.elastickv.redis.internal.command.Invocation;
 import java.util.Collections;
 import java.util.Iterator;

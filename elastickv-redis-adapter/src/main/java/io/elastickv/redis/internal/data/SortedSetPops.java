@@ -1,12 +1,12 @@
 package io.elastickv.redis.internal.data;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.api.internal.collection.SortedSetValue;
-import io.elastickv.api.internal.collection.SortedSetValue.Scored;
-import io.elastickv.api.internal.collection.ValueType;
+import io.elastickv.embedded.internal.collection.SortedSetValue;
+import io.elastickv.embedded.internal.collection.SortedSetValue.Scored;
+import io.elastickv.embedded.internal.collection.ValueType;
 import io.elastickv.redis.internal.command.CommandException;
-import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Invocation;
+import io.elastickv.redis.internal.command.spec.CommandTable;
 import io.elastickv.redis.internal.data.SortedSetResults.Shape;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;

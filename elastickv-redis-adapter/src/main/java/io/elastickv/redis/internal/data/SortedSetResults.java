@@ -1,8 +1,8 @@
 package io.elastickv.redis.internal.data;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.api.internal.collection.SortedSetValue;
-import io.elastickv.api.internal.collection.SortedSetValue.Scored;
+import io.elastickv.embedded.internal.collection.SortedSetValue;
+import io.elastickv.embedded.internal.collection.SortedSetValue.Scored;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.elastickv.redis.internal.memory;
 
-import io.elastickv.api.internal.collection.HeapLimits;
+import io.elastickv.embedded.internal.collection.HeapLimits;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;

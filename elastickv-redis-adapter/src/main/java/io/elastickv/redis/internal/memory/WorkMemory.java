@@ -1,8 +1,8 @@
 package io.elastickv.redis.internal.memory;
 
 import io.elastickv.api.OverloadedException;
-import io.elastickv.api.internal.CallMemory;
-import io.elastickv.api.internal.collection.HeapLimits;
+import io.elastickv.embedded.internal.collection.HeapLimits;
+import io.elastickv.embedded.internal.shared.CallMemory;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
 import java.util.Iterator;

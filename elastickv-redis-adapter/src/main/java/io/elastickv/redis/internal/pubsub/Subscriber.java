@@ -2,10 +2,10 @@ package io.elastickv.redis.internal.pubsub;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
-import io.elastickv.api.internal.Backlog;
-import io.elastickv.api.internal.Message;
-import io.elastickv.api.internal.MessageBus;
-import io.elastickv.api.internal.MessageBus.Scope;
+import io.elastickv.embedded.internal.shared.Backlog;
+import io.elastickv.embedded.internal.shared.Message;
+import io.elastickv.embedded.internal.shared.MessageBus;
+import io.elastickv.embedded.internal.shared.MessageBus.Scope;
 import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.glob.Glob;
 import io.elastickv.redis.internal.resp.Reply;

@@ -2,11 +2,11 @@ package io.elastickv.redis.internal.pubsub;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
-import io.elastickv.api.internal.MessageBus;
-import io.elastickv.api.internal.MessageBus.Scope;
+import io.elastickv.embedded.internal.shared.MessageBus;
+import io.elastickv.embedded.internal.shared.MessageBus.Scope;
 import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.Futures;
-import io.elastickv.redis.internal.command.Handler;
+import io.elastickv.redis.internal.command.spec.Handler;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;

@@ -3,7 +3,7 @@ package io.elastickv.redis.internal.resp;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.api.internal.collection.HeapLimits;
+import io.elastickv.embedded.internal.collection.HeapLimits;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -12,7 +12,7 @@ import java.nio.channels.WritableByteChannel;
  * Writes a large string from the heap to a client in chunks. Netty would otherwise copy the whole string into direct
  * memory first, and many containers limit direct memory to 10 MB.
  */
-final class HeapRegion extends AbstractReferenceCounted implements FileRegion {
+public final class HeapRegion extends AbstractReferenceCounted implements FileRegion {
 
     /**
      * The size above which a string is sent as a {@code HeapRegion}. For a smaller string, it is more efficient to send
@@ -37,7 +37,7 @@ final class HeapRegion extends AbstractReferenceCounted implements FileRegion {
     private long transferred;
 
     /** Creates a region that takes ownership of {@code bytes}. */
-    HeapRegion(ByteBuf bytes) {
+    public HeapRegion(ByteBuf bytes) {
         this.bytes = bytes;
         this.start = bytes.readerIndex();
         this.length = bytes.readableBytes();

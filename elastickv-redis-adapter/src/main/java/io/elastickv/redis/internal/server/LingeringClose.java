@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  * therefore discards input until the client disconnects, for at most one second.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Any failure here closes the connection.
-final class LingeringClose extends ChannelDuplexHandler {
+public final class LingeringClose extends ChannelDuplexHandler {
 
     private LingeringClose() {}
 
@@ -27,14 +27,14 @@ final class LingeringClose extends ChannelDuplexHandler {
      * Installs the handler. Afterwards, input does not reach the channel's other handlers, and closing the channel is
      * delayed.
      */
-    static void begin(Channel channel) {
+    public static void begin(Channel channel) {
         if (channel.isActive()) {
             channel.pipeline().addFirst(new LingeringClose());
         }
     }
 
     /** Sends a RESP error and closes the connection. */
-    static void sendErrorAndClose(ChannelHandlerContext ctx, String error) {
+    public static void sendErrorAndClose(ChannelHandlerContext ctx, String error) {
         begin(ctx.channel());
         ctx.writeAndFlush(Unpooled.copiedBuffer("-ERR " + error + "\r\n", UTF_8));
         ctx.close();

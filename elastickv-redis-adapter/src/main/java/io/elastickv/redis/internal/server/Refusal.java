@@ -1,7 +1,7 @@
 package io.elastickv.redis.internal.server;
 
 /** The reasons for rejecting a client, each with advice for the operator. */
-enum Refusal {
+public enum Refusal {
     WRONG_PASSWORD("it failed to authenticate", "Check the client's user name and password."),
     PLAIN_AT_TLS("it speaks plain text to a TLS port", "Enable TLS in the client (redis-cli --tls, rediss://)."),
     TLS_AT_PLAIN("it speaks TLS to a plain port", "Set tls() on the adapter, or disable TLS in the client."),
@@ -28,7 +28,7 @@ enum Refusal {
             "too many TLS handshakes are in progress", "Find the source of the connections, or raise maxClients."),
     NO_CONTEXT("the supplier given to tls() has no usable SSLContext", "Check this node's key and certificates.");
 
-    final String why;
+    public final String why;
     final String advice;
 
     Refusal(String why, String advice) {

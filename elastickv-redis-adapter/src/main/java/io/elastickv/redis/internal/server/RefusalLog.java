@@ -1,6 +1,6 @@
 package io.elastickv.redis.internal.server;
 
-import io.elastickv.api.internal.OncePerInterval;
+import io.elastickv.embedded.internal.common.OncePerInterval;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
  * Logs warnings about rejected clients, with a separate rate limit for each reason. A client that keeps retrying can
  * therefore neither flood the log nor hide a client that fails for a different reason. Thread-safe.
  */
-final class RefusalLog {
+public final class RefusalLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(RefusalLog.class);
     private static final Duration INTERVAL = Duration.ofSeconds(30);
@@ -30,7 +30,7 @@ final class RefusalLog {
      * Reports a rejected client. {@code detail} may be empty. It may also contain text that the client controls, such
      * as a name in the client's certificate.
      */
-    void refused(String client, Refusal refusal, String detail) {
+    public void refused(String client, Refusal refusal, String detail) {
         Long others;
         synchronized (this) {
             OncePerInterval limiter = warnings.computeIfAbsent(refusal, reason -> new OncePerInterval(INTERVAL));

@@ -2,9 +2,9 @@ package io.elastickv.redis.internal.server;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.redis.internal.acl.User;
-import io.elastickv.redis.internal.command.CommandSpec;
-import io.elastickv.redis.internal.command.CommandUnits;
-import io.elastickv.redis.internal.command.Failures;
+import io.elastickv.redis.internal.command.ErrorReplies;
+import io.elastickv.redis.internal.command.pipeline.CommandUnits;
+import io.elastickv.redis.internal.command.spec.CommandSpec;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -171,8 +171,8 @@ final class SerialSchedule implements Schedule {
      * writes and reads are both refused, because each read could otherwise wait for a whole timeout in turn.
      */
     private void refuseWaiting(PendingCall failed, Reply.Failure failure) {
-        Reply refusal = Failures.refusalAfter(failure);
-        boolean timedOut = !Failures.isOverload(failure);
+        Reply refusal = ErrorReplies.refusalAfter(failure);
+        boolean timedOut = !ErrorReplies.isOverload(failure);
         if (refusal == null || !(timedOut || specOf(failed).mayWrite())) {
             return;
         }

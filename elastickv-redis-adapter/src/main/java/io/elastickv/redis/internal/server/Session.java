@@ -3,13 +3,13 @@ package io.elastickv.redis.internal.server;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.elastickv.api.internal.MessageBus.Scope;
+import io.elastickv.embedded.internal.shared.MessageBus.Scope;
 import io.elastickv.redis.internal.acl.Account;
 import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.command.ClientState;
-import io.elastickv.redis.internal.command.CommandSpec;
-import io.elastickv.redis.internal.command.Multi;
 import io.elastickv.redis.internal.command.Server;
+import io.elastickv.redis.internal.command.multi.Multi;
+import io.elastickv.redis.internal.command.spec.CommandSpec;
 import io.elastickv.redis.internal.pubsub.Subscriber;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The state of a connected client. The state is modified on the connection's event loop and may be read from any
  * thread.
  */
-final class Session implements ClientState, Subscriber.Client {
+public final class Session implements ClientState, Subscriber.Client {
 
     /** The operations that a session needs from its connection. */
     interface Control extends Subscriber.Connection {
@@ -231,7 +231,7 @@ final class Session implements ClientState, Subscriber.Client {
         return local instanceof InetSocketAddress inet ? inet : null;
     }
 
-    static String text(SocketAddress address) {
+    public static String text(SocketAddress address) {
         if (address instanceof InetSocketAddress inet && inet.getAddress() != null) {
             String host = inet.getAddress().getHostAddress();
             int zone = host.indexOf('%');

@@ -1,7 +1,7 @@
 package io.elastickv.redis.internal.stream;
 
-import io.elastickv.api.internal.collection.CountedTree;
-import io.elastickv.api.internal.collection.Thresholds;
+import io.elastickv.embedded.internal.collection.CountedTree;
+import io.elastickv.embedded.internal.collection.Thresholds;
 import io.elastickv.redis.internal.command.Ascii;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

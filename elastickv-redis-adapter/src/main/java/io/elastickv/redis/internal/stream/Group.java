@@ -1,6 +1,6 @@
 package io.elastickv.redis.internal.stream;
 
-import io.elastickv.api.internal.collection.CountedTree;
+import io.elastickv.embedded.internal.collection.CountedTree;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

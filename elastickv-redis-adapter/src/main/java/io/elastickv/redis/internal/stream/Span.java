@@ -1,7 +1,7 @@
 package io.elastickv.redis.internal.stream;
 
-import io.elastickv.api.internal.collection.CountedTree;
-import io.elastickv.api.internal.collection.Entry;
+import io.elastickv.embedded.internal.collection.CountedTree;
+import io.elastickv.embedded.internal.collection.Entry;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.NoSuchElementException;

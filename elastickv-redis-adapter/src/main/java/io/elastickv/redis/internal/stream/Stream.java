@@ -1,10 +1,10 @@
 package io.elastickv.redis.internal.stream;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.api.internal.collection.CountedTree;
-import io.elastickv.api.internal.collection.Keyspace;
-import io.elastickv.api.internal.collection.StoredCollection;
-import io.elastickv.api.internal.collection.ValueType;
+import io.elastickv.embedded.internal.collection.CountedTree;
+import io.elastickv.embedded.internal.collection.Keyspace;
+import io.elastickv.embedded.internal.collection.StoredCollection;
+import io.elastickv.embedded.internal.collection.ValueType;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

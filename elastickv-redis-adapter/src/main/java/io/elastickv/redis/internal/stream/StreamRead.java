@@ -3,7 +3,7 @@ package io.elastickv.redis.internal.stream;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.api.internal.collection.ValueType;
+import io.elastickv.embedded.internal.collection.ValueType;
 import io.elastickv.redis.internal.command.CommandException;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.data.Family;

@@ -3,7 +3,7 @@ package io.elastickv.redis.internal.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.elastickv.api.internal.CallMemory;
+import io.elastickv.embedded.internal.shared.CallMemory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -16,8 +16,8 @@ import io.elastickv.api.Limits;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.Versioned;
-import io.elastickv.api.internal.PendingLoads;
-import io.elastickv.api.internal.PendingLoads.Marker;
+import io.elastickv.embedded.internal.shared.PendingLoads;
+import io.elastickv.embedded.internal.shared.PendingLoads.Marker;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -233,8 +233,8 @@ final class CacheEntries implements BackgroundWrites.Target {
             Bytes encoded = encode(value.orElse(null));
             try {
                 Marker begun = marker.get();
-                stored = countCommit(memory.writeIfRoom(
-                        key, encoded, () -> storeLoaded(key, begun, before.version, encoded)));
+                stored = countCommit(
+                        memory.writeIfRoom(key, encoded, () -> storeLoaded(key, begun, before.version, encoded)));
             } catch (OverloadedException e) {
                 stored = count(refused(e));
             }

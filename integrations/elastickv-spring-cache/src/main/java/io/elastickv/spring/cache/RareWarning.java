@@ -1,6 +1,6 @@
 package io.elastickv.spring.cache;
 
-import io.elastickv.api.internal.OncePerInterval;
+import io.elastickv.embedded.internal.common.OncePerInterval;
 import java.time.Duration;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;

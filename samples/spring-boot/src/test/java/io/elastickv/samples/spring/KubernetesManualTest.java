@@ -19,8 +19,8 @@ import org.springframework.core.env.PropertySource;
 import org.springframework.core.io.FileSystemResource;
 
 /**
- * Checks the Kubernetes manifests. Also tests the shell loop in docs/operations/kubernetes.md that updates the Deployments, by
- * running the loop with a fake kubectl.
+ * Checks the Kubernetes manifests. Also tests the shell loop in docs/operations/kubernetes.md that updates the
+ * Deployments, by running the loop with a fake kubectl.
  */
 @Timeout(60)
 class KubernetesManualTest {

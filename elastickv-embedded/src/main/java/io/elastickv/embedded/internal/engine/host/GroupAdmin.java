@@ -80,8 +80,8 @@ final class GroupAdmin extends AbstractClusterAdmin {
     }
 
     /**
-     * Does nothing if {@code node} is a cluster member, and throws otherwise. This class drains a node in
-     * a single step, so there is never a drain in progress to cancel.
+     * Does nothing if {@code node} is a cluster member, and throws otherwise. This class drains a node in a single
+     * step, so there is never a drain in progress to cancel.
      */
     @Override
     public void cancelDrain(String node, Duration timeout) {
@@ -93,7 +93,8 @@ final class GroupAdmin extends AbstractClusterAdmin {
     @Override
     public UpgradeStatus upgradeStatus(Duration timeout) {
         openTable();
-        return new UpgradeStatus(engine.version().active(), false, engine.roster().versions());
+        return new UpgradeStatus(
+                engine.version().active(), false, engine.roster().versions());
     }
 
     @Override

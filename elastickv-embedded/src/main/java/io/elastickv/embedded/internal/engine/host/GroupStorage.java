@@ -15,7 +15,7 @@ import io.elastickv.embedded.internal.node.directory.NodeDisk;
 import io.elastickv.embedded.internal.node.replica.StorageUpkeep;
 import io.elastickv.embedded.internal.placement.load.LoadReporter;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
-import io.elastickv.embedded.internal.routing.FullNodes;
+import io.elastickv.embedded.internal.routing.admission.FullNodes;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;

@@ -75,7 +75,9 @@ final class GroupView extends AbstractClusterView {
 
     @Override
     protected @Nullable String isolation() {
-        return shards().isEmpty() ? engine.problems().startup() : engine.problems().missingMajority();
+        return shards().isEmpty()
+                ? engine.problems().startup()
+                : engine.problems().missingMajority();
     }
 
     @Override
@@ -127,7 +129,6 @@ final class GroupView extends AbstractClusterView {
 
     @Override
     public List<LostMajority> lostMajorities(Set<String> lostNodes, Duration timeout) {
-        throw admin.unsupported(
-                "lostMajorities", "which must be restored from a backup after it has lost a majority");
+        throw admin.unsupported("lostMajorities", "which must be restored from a backup after it has lost a majority");
     }
 }

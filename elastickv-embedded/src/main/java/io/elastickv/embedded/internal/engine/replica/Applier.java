@@ -4,7 +4,7 @@ import io.elastickv.embedded.internal.engine.CommittedEntry;
 import io.elastickv.embedded.internal.engine.Members;
 import io.elastickv.embedded.internal.engine.SnapshotPoint;
 import io.elastickv.embedded.internal.engine.replica.Proposals.Batch;
-import io.elastickv.embedded.internal.raft.StateMachine;
+import io.elastickv.embedded.internal.raft.contract.StateMachine;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;

@@ -8,9 +8,9 @@ import io.elastickv.embedded.internal.engine.SnapshotPoint;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 
 /**
- * Encodes a checkpoint's position in the protocol's log, for storage in the checkpoint's manifest. The manifest's
- * index field is already in use: it counts commands, not log entries (see {@link Applier}). The log index is therefore
- * stored in the manifest's configuration field, in this big-endian format:
+ * Encodes a checkpoint's position in the protocol's log, for storage in the checkpoint's manifest. The manifest's index
+ * field is already in use: it counts commands, not log entries (see {@link Applier}). The log index is therefore stored
+ * in the manifest's configuration field, in this big-endian format:
  *
  * <pre>
  * u8   'J', which distinguishes the field from a configuration of the default engine

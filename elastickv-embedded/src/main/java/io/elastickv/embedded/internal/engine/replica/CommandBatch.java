@@ -33,8 +33,8 @@ final class CommandBatch {
 
     /**
      * Returns the commands in a log entry. Returns an empty list if the entry is not a well-formed batch, for example
-     * because an application wrote to the protocol directly. The result depends only on the bytes, so all
-     * replicas skip the same entries.
+     * because an application wrote to the protocol directly. The result depends only on the bytes, so all replicas skip
+     * the same entries.
      *
      * @throws IllegalStateException if a newer release wrote the entry. Such an entry must not be skipped, because the
      *     replicas of the newer release apply it.

@@ -8,26 +8,26 @@ import io.elastickv.embedded.internal.engine.SnapshotPoint;
 import io.elastickv.embedded.internal.engine.replica.Proposals.Batch;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.raft.Answers;
-import io.elastickv.embedded.internal.raft.CheckpointCallback;
 import io.elastickv.embedded.internal.raft.CheckpointedReplica;
 import io.elastickv.embedded.internal.raft.EventLoop;
-import io.elastickv.embedded.internal.raft.FreezeCallback;
 import io.elastickv.embedded.internal.raft.GroupCheckpoints;
 import io.elastickv.embedded.internal.raft.GroupClock;
-import io.elastickv.embedded.internal.raft.GroupListener;
-import io.elastickv.embedded.internal.raft.GroupSnapshots;
-import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.raft.PendingReads;
-import io.elastickv.embedded.internal.raft.ProposalCallback;
-import io.elastickv.embedded.internal.raft.ProposalCallback.Refusal;
 import io.elastickv.embedded.internal.raft.ProposalFreeze;
-import io.elastickv.embedded.internal.raft.ReadCallback;
-import io.elastickv.embedded.internal.raft.ReplicaStatus;
-import io.elastickv.embedded.internal.raft.core.Effects.ReadFailed;
-import io.elastickv.embedded.internal.raft.core.Effects.ReadReady;
-import io.elastickv.embedded.internal.raft.core.ReadFailure;
+import io.elastickv.embedded.internal.raft.contract.CheckpointCallback;
+import io.elastickv.embedded.internal.raft.contract.FreezeCallback;
+import io.elastickv.embedded.internal.raft.contract.GroupListener;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
+import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
+import io.elastickv.embedded.internal.raft.contract.ProposalCallback.Refusal;
+import io.elastickv.embedded.internal.raft.contract.ReadCallback;
+import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
+import io.elastickv.embedded.internal.raft.core.model.Effects.ReadFailed;
+import io.elastickv.embedded.internal.raft.core.model.Effects.ReadReady;
+import io.elastickv.embedded.internal.raft.core.model.ReadFailure;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
-import io.elastickv.embedded.internal.routing.MemoryLimits;
+import io.elastickv.embedded.internal.routing.admission.MemoryLimits;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.util.HashMap;
 import java.util.List;
@@ -39,9 +39,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's replica of an engine's only Raft group. The {@link ConsensusProtocol} decides on its own
- * thread which entries are committed. {@link ProtocolEvents} passes these decisions to the event loop. The event loop
- * runs the state machine, the lock table and the request router.
+ * This node's replica of an engine's only Raft group. The {@link ConsensusProtocol} decides on its own thread which
+ * entries are committed. {@link ProtocolEvents} passes these decisions to the event loop. The event loop runs the state
+ * machine, the lock table and the request router.
  *
  * <p>The replica batches its work. All commands from one iteration of the event loop share a log entry, and all reads
  * from one iteration share a ReadIndex request.

@@ -55,8 +55,7 @@ public final class HostedShard implements LocalShard, AutoCloseable {
                 group -> group == GROUP_ID ? checkpoints() : null);
         this.checkpoints = service.of(GROUP_ID, machine, directory);
         this.checkpointer = service.checkpointer();
-        this.replica =
-                new HostedReplica(context, machine, recovery, checkpoints, () -> checkpointer.request(GROUP_ID));
+        this.replica = new HostedReplica(context, machine, recovery, checkpoints, () -> checkpointer.request(GROUP_ID));
         this.endpoint = new ShardEndpoint(replica, machine, threads.readers());
     }
 

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.engine.replica;
 
 import io.elastickv.embedded.internal.raft.Answers;
-import io.elastickv.embedded.internal.raft.ProposalCallback;
-import io.elastickv.embedded.internal.raft.ProposalCallback.Refusal;
+import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
+import io.elastickv.embedded.internal.raft.contract.ProposalCallback.Refusal;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

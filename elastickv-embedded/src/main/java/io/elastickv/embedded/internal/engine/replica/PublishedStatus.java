@@ -5,10 +5,10 @@ import static io.elastickv.embedded.internal.engine.replica.HostedReplica.GROUP_
 import io.elastickv.embedded.internal.engine.Members;
 import io.elastickv.embedded.internal.engine.RaftStatus;
 import io.elastickv.embedded.internal.raft.GroupCheckpoints;
-import io.elastickv.embedded.internal.raft.GroupListener;
-import io.elastickv.embedded.internal.raft.ReplicaStatus;
-import io.elastickv.embedded.internal.raft.core.Configuration;
-import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.raft.contract.GroupListener;
+import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
 import java.util.List;
 import java.util.Objects;

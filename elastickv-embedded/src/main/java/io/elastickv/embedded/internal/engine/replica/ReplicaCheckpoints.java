@@ -2,12 +2,12 @@ package io.elastickv.embedded.internal.engine.replica;
 
 import io.elastickv.embedded.internal.engine.RaftStatus;
 import io.elastickv.embedded.internal.engine.SnapshotPoint;
-import io.elastickv.embedded.internal.raft.CheckpointCallback;
 import io.elastickv.embedded.internal.raft.GroupCheckpoints;
-import io.elastickv.embedded.internal.raft.GroupSnapshots.Incoming;
-import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
-import io.elastickv.embedded.internal.raft.core.Configuration;
-import io.elastickv.embedded.internal.raft.core.Effects.FetchSnapshot;
+import io.elastickv.embedded.internal.raft.contract.CheckpointCallback;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Incoming;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.Effects.FetchSnapshot;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.List;

@@ -4,9 +4,9 @@ import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.raft.EventLoop;
-import io.elastickv.embedded.internal.raft.GroupListener;
+import io.elastickv.embedded.internal.raft.contract.GroupListener;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
-import io.elastickv.embedded.internal.transport.Rpc;
+import io.elastickv.embedded.internal.transport.rpc.Rpc;
 import java.nio.file.Path;
 
 /**

@@ -7,7 +7,7 @@ import io.elastickv.embedded.LoadSpreading;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.internal.placement.catalog.CatalogStore;
 import io.elastickv.embedded.internal.placement.driver.DriverSettings;
-import io.elastickv.embedded.internal.placement.plan.PlanSettings;
+import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.PeerAddress;
@@ -203,7 +203,7 @@ public record NodeConfig(
     }
 
     /** Returns the configured engine as a constant of the storage package's enum. */
-    public io.elastickv.embedded.internal.storage.engine.StorageEngine engine() {
-        return io.elastickv.embedded.internal.storage.engine.StorageEngine.valueOf(storage.engine.name());
+    public io.elastickv.embedded.internal.storage.engine.StorageKind engine() {
+        return io.elastickv.embedded.internal.storage.engine.StorageKind.valueOf(storage.engine.name());
     }
 }

@@ -1,18 +1,18 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
-import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.node.checkpoint.SpaceReclaimer.Step;
-import io.elastickv.embedded.internal.raft.CheckpointCallback;
 import io.elastickv.embedded.internal.raft.CheckpointedReplica;
-import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
-import io.elastickv.embedded.internal.raft.ProposalCallback;
-import io.elastickv.embedded.internal.raft.ReplicaStatus;
+import io.elastickv.embedded.internal.raft.contract.CheckpointCallback;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
+import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
+import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.storage.checkpoint.CaptureFailedException;
 import java.util.Collection;

@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
-import io.elastickv.embedded.internal.raft.GroupSnapshots.Incoming;
-import io.elastickv.embedded.internal.raft.GroupSnapshots.LoadCallback;
-import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
-import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Incoming;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.LoadCallback;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.shard.LoadedState;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;

@@ -3,9 +3,9 @@ package io.elastickv.embedded.internal.node.checkpoint;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.node.base.TrackedExecutor;
-import io.elastickv.embedded.internal.placement.plan.Footprint;
-import io.elastickv.embedded.internal.raft.GroupSnapshots;
-import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.placement.plan.model.DataSize;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.StateCapture;
 import io.elastickv.embedded.internal.storage.ShardStore;
@@ -309,9 +309,9 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         fetch = fetcher.fetch(node, group, leastIndex, directory, background, this::footprint, told);
     }
 
-    private Footprint footprint() {
+    private DataSize footprint() {
         ShardStore store = machine.store();
-        return new Footprint(store.size(), Math.max(0, store.dataBytes()), Math.max(0, store.indexBytes()));
+        return new DataSize(store.size(), Math.max(0, store.dataBytes()), Math.max(0, store.indexBytes()));
     }
 
     @Override

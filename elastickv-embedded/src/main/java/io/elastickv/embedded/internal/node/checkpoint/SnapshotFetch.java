@@ -2,14 +2,14 @@ package io.elastickv.embedded.internal.node.checkpoint;
 
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.placement.plan.Footprint;
+import io.elastickv.embedded.internal.placement.plan.model.DataSize;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.storage.checkpoint.StagedCheckpoint;
 import io.elastickv.embedded.internal.storage.checkpoint.StagedCheckpoint.Piece;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
+import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
+import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -50,7 +50,7 @@ final class SnapshotFetch {
     private final int group;
     private final CheckpointDirectory directory;
     private final Executor background;
-    private final Supplier<Footprint> current;
+    private final Supplier<DataSize> current;
     private final long startedNanos;
 
     // All of the following fields are guarded by this.
@@ -77,7 +77,7 @@ final class SnapshotFetch {
             long leastIndex,
             CheckpointDirectory directory,
             Executor background,
-            Supplier<Footprint> current,
+            Supplier<DataSize> current,
             SnapshotFetcher.Callback callback) {
         this.host = host;
         this.source = source;
@@ -260,9 +260,9 @@ final class SnapshotFetch {
     }
 
     /** Estimates a snapshot's size in memory. A manifest does not list the indexes, so the current size stands in. */
-    private Footprint footprint(CheckpointManifest manifest) {
+    private DataSize footprint(CheckpointManifest manifest) {
         long dataBytes = manifest.totalBytes() - ShardCheckpoints.ENTRY_OVERHEAD_BYTES * manifest.keys();
-        return new Footprint(
+        return new DataSize(
                 manifest.keys(), Math.max(0, dataBytes), current.get().indexBytes());
     }
 

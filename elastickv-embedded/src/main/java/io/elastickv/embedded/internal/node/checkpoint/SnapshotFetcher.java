@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
 import io.elastickv.embedded.internal.node.base.Timer;
-import io.elastickv.embedded.internal.placement.plan.Footprint;
+import io.elastickv.embedded.internal.placement.plan.model.DataSize;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
-import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -65,7 +65,7 @@ public final class SnapshotFetcher {
             long leastIndex,
             CheckpointDirectory directory,
             Executor background,
-            Supplier<Footprint> current,
+            Supplier<DataSize> current,
             Callback callback) {
         SnapshotFetch fetch =
                 new SnapshotFetch(this, node, group, leastIndex, directory, background, current, callback);

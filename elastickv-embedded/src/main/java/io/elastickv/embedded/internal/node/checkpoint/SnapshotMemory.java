@@ -2,10 +2,10 @@ package io.elastickv.embedded.internal.node.checkpoint;
 
 import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
-import io.elastickv.embedded.internal.placement.plan.Footprint;
-import io.elastickv.embedded.internal.placement.plan.MemoryRoom;
-import io.elastickv.embedded.internal.placement.plan.MemoryRoom.Margin;
-import io.elastickv.embedded.internal.placement.plan.MemoryRoom.Pool;
+import io.elastickv.embedded.internal.placement.plan.model.DataSize;
+import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom;
+import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom.Margin;
+import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom.Pool;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -30,12 +30,12 @@ public final class SnapshotMemory {
     private static final long HEAP_EXCESS_DIVISOR = 5;
 
     /** This much always fits, so that a node that is short of memory can still follow and read the catalog. */
-    private static final Footprint NEGLIGIBLE = new Footprint(4096, 1 << 20, 1 << 20);
+    private static final DataSize NEGLIGIBLE = new DataSize(4096, 1 << 20, 1 << 20);
 
     private final Supplier<MemoryRoom> belowLimit;
     private final Supplier<MemoryRoom> physical;
-    private final Footprint negligible;
-    private final Map<Object, Supplier<Footprint>> reserved = new HashMap<>();
+    private final DataSize negligible;
+    private final Map<Object, Supplier<DataSize>> reserved = new HashMap<>();
 
     /**
      * Creates an instance.
@@ -44,7 +44,7 @@ public final class SnapshotMemory {
      * @param physical measures the free memory below the limits of the JVM and the operating system
      * @param negligible the amount of data that fits regardless of the free memory
      */
-    public SnapshotMemory(Supplier<MemoryRoom> belowLimit, Supplier<MemoryRoom> physical, Footprint negligible) {
+    public SnapshotMemory(Supplier<MemoryRoom> belowLimit, Supplier<MemoryRoom> physical, DataSize negligible) {
         this.belowLimit = belowLimit;
         this.physical = physical;
         this.negligible = negligible;
@@ -66,9 +66,8 @@ public final class SnapshotMemory {
      * @param current measures the replica's state
      * @throws IOException if the snapshot does not fit
      */
-    synchronized void reserveGrowth(Object transfer, Footprint snapshot, Supplier<Footprint> current)
-            throws IOException {
-        Footprint growth = snapshot.beyond(current.get());
+    synchronized void reserveGrowth(Object transfer, DataSize snapshot, Supplier<DataSize> current) throws IOException {
+        DataSize growth = snapshot.beyond(current.get());
         MemoryRoom left = leftFor(transfer, physical);
         Pool heap = left.heap();
         Pool withExcess = new Pool(heap.freeBytes() + heap.limitBytes() / HEAP_EXCESS_DIVISOR, heap.limitBytes());
@@ -82,7 +81,7 @@ public final class SnapshotMemory {
     /**
      * Raises a reservation to the whole snapshot, if the snapshot fits beside the old state. Returns whether it does.
      */
-    synchronized boolean reserveSecondCopy(Object transfer, Footprint snapshot) {
+    synchronized boolean reserveSecondCopy(Object transfer, DataSize snapshot) {
         if (!fits(snapshot, leftFor(transfer, belowLimit), Margin.NONE)) {
             return false;
         }
@@ -95,13 +94,13 @@ public final class SnapshotMemory {
         reserved.remove(transfer);
     }
 
-    private boolean fits(Footprint needed, MemoryRoom room, Margin margin) {
-        return needed.beyond(negligible).equals(Footprint.NONE) || room.fits(needed, margin);
+    private boolean fits(DataSize needed, MemoryRoom room, Margin margin) {
+        return needed.beyond(negligible).equals(DataSize.NONE) || room.fits(needed, margin);
     }
 
     private MemoryRoom leftFor(Object transfer, Supplier<MemoryRoom> room) {
         MemoryRoom left = room.get();
-        for (Map.Entry<Object, Supplier<Footprint>> other : reserved.entrySet()) {
+        for (Map.Entry<Object, Supplier<DataSize>> other : reserved.entrySet()) {
             if (!other.getKey().equals(transfer)) {
                 left = left.minus(other.getValue().get());
             }

@@ -2,9 +2,9 @@ package io.elastickv.embedded.internal.node.checkpoint;
 
 import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.raft.CheckpointedReplica;
-import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
-import io.elastickv.embedded.internal.raft.ReplicaStatus;
-import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
+import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
+import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import java.util.HashMap;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.elastickv.embedded.internal.node.control;
 
-import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.ChunkParts;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.ClusterFeature;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.raft.EventLoop;

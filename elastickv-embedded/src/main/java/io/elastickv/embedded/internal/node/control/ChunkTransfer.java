@@ -1,13 +1,13 @@
 package io.elastickv.embedded.internal.node.control;
 
-import io.elastickv.api.internal.Backoff;
-import io.elastickv.embedded.internal.command.CopyId;
 import io.elastickv.embedded.internal.command.OwnershipCommand.CopyPart;
 import io.elastickv.embedded.internal.command.OwnershipCommand.DiscardCopy;
 import io.elastickv.embedded.internal.command.OwnershipCommand.GiveSlots;
+import io.elastickv.embedded.internal.command.field.CopyId;
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
-import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.shard.ChunkCopy;
 import io.elastickv.embedded.internal.shard.ShardStateMachine.Ownership;
 import java.util.function.Consumer;

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.node.control;
 
-import io.elastickv.api.internal.OncePerInterval;
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.common.OncePerInterval;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

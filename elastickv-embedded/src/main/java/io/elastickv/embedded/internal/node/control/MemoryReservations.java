@@ -7,13 +7,13 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.load.MemoryReport;
-import io.elastickv.embedded.internal.placement.plan.Footprint;
-import io.elastickv.embedded.internal.placement.plan.MemoryRoom;
-import io.elastickv.embedded.internal.placement.plan.MemoryRoom.Margin;
-import io.elastickv.embedded.internal.raft.ReplicaStatus;
-import io.elastickv.embedded.internal.transport.NodeRpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
+import io.elastickv.embedded.internal.placement.plan.model.DataSize;
+import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom;
+import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom.Margin;
+import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
+import io.elastickv.embedded.internal.transport.rpc.NodeRpc;
+import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
+import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -49,9 +49,9 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
     /** A replica counts as still catching up if it has more than this number of committed entries left to apply. */
     private static final long MAX_UNAPPLIED_ENTRIES = 1_000;
 
-    private record Request(int shard, boolean restores, Footprint footprint) {}
+    private record Request(int shard, boolean restores, DataSize footprint) {}
 
-    private record Reservation(Footprint footprint, long sinceNanos) {}
+    private record Reservation(DataSize footprint, long sinceNanos) {}
 
     private final String self;
     private final Map<Integer, ShardHost> hosts;
@@ -118,7 +118,7 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
             String node,
             int shard,
             boolean restores,
-            Footprint footprint,
+            DataSize footprint,
             Consumer<Answer> outcome) {
         byte[] request = ByteWriter.encode(
                 out -> MemoryReport.write(footprint, out.putInt(shard).putBoolean(restores)));
@@ -150,10 +150,10 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
     }
 
     /** Reserves memory for a replica. Returns the reason for a refusal, or null. Repeating a request is harmless. */
-    synchronized @Nullable String reserve(int shard, boolean restores, Footprint footprint) {
+    synchronized @Nullable String reserve(int shard, boolean restores, DataSize footprint) {
         reservations.remove(shard);
         MemoryRoom left = unreserved();
-        Footprint missing = missing(shard, footprint);
+        DataSize missing = missing(shard, footprint);
         if (!left.fits(missing, restores ? Margin.OVERDRAFT : Margin.NONE)) {
             return "there is not enough free memory: node " + self + " " + left.describeShortage(missing);
         }
@@ -167,7 +167,7 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
      */
     public synchronized MemoryReport report() {
         MemoryRoom left = unreserved();
-        Map<Integer, Footprint> complete = new HashMap<>();
+        Map<Integer, DataSize> complete = new HashMap<>();
         hosts.forEach((shard, host) -> {
             if (shard != Catalog.GROUP && isComplete(host)) {
                 complete.put(shard, footprints.peak(host));
@@ -183,16 +183,16 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
         });
         // Compute the outstanding reservations before measuring the free memory. Data that arrives between the two
         // steps is then counted twice, which is safer than not counting it at all.
-        List<Footprint> expected = new ArrayList<>();
+        List<DataSize> expected = new ArrayList<>();
         reservations.forEach((shard, reservation) -> expected.add(missing(shard, reservation.footprint)));
         MemoryRoom left = room.get();
-        for (Footprint footprint : expected) {
+        for (DataSize footprint : expected) {
             left = left.minus(footprint);
         }
         return left;
     }
 
-    private Footprint missing(int shard, Footprint footprint) {
+    private DataSize missing(int shard, DataSize footprint) {
         ShardHost host = hosts.get(shard);
         return host == null ? footprint : footprint.beyond(ReplicaFootprints.current(host));
     }

@@ -3,16 +3,16 @@ package io.elastickv.embedded.internal.node.control;
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
-import io.elastickv.embedded.internal.command.CopyId;
 import io.elastickv.embedded.internal.command.OwnershipCommand.AbsorbPart;
 import io.elastickv.embedded.internal.command.OwnershipCommand.AbsorbSlots;
 import io.elastickv.embedded.internal.command.OwnershipCommand.CopyPart;
 import io.elastickv.embedded.internal.command.OwnershipCommand.DiscardCopy;
 import io.elastickv.embedded.internal.command.OwnershipCommand.GiveSlots;
+import io.elastickv.embedded.internal.command.field.CopyId;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.node.replica.ShardMembers;
-import io.elastickv.embedded.internal.placement.plan.Footprint;
+import io.elastickv.embedded.internal.placement.plan.model.DataSize;
 import io.elastickv.embedded.internal.shard.PartialCopy;
 import io.elastickv.embedded.internal.shard.ShardStateMachine.Ownership;
 import io.elastickv.embedded.internal.shard.SlotRanges;
@@ -174,13 +174,13 @@ final class MergeTarget {
      * additional data. If any node has too little memory, the answer is a refusal. A node that does not respond does
      * not stop the merge.
      */
-    void checkMemory(int shard, Footprint slots, Consumer<Answer> answer) {
+    void checkMemory(int shard, DataSize slots, Consumer<Answer> answer) {
         onLeader(shard, answer, host -> {
             SlotRanges owned = host.stateMachine().ownership().slots();
             // Ask each node for enough memory to hold the merge's target shard in full: the shard's current data plus
             // the incoming slots. Nothing is counted twice, because the node reserves only the part of that total that
             // its replica does not hold yet. Data that the merge has already copied counts as held.
-            Footprint merged = owned.isEmpty()
+            DataSize merged = owned.isEmpty()
                     ? slots
                     : ReplicaFootprints.ofSlots(host, owned.first(), owned.last())
                             .plus(slots);

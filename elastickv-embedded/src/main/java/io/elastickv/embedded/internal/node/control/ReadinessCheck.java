@@ -2,16 +2,16 @@ package io.elastickv.embedded.internal.node.control;
 
 import io.elastickv.api.Readiness;
 import io.elastickv.api.ReplicaInfo;
-import io.elastickv.api.internal.Backoff;
 import io.elastickv.embedded.internal.client.Timeouts;
+import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
-import io.elastickv.embedded.internal.placement.plan.Automation;
-import io.elastickv.embedded.internal.placement.plan.NodeState;
+import io.elastickv.embedded.internal.placement.plan.model.AutomationSwitches;
+import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.routing.Router;
-import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.embedded.internal.routing.table.ShardRoute;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -103,7 +103,9 @@ public final class ReadinessCheck {
                 health.heard(ask(group.getKey(), deadlineNanos), Duration.ofNanos(System.nanoTime() - began));
                 return health.isWhole() || (health.missing(node) == null && health.needed(node) == null);
             });
-        } while (!open.isEmpty() && System.nanoTime() - deadlineNanos < 0 && Waiting.pause(Backoff.QUICK.firstMillis()));
+        } while (!open.isEmpty()
+                && System.nanoTime() - deadlineNanos < 0
+                && Waiting.pause(Backoff.QUICK.firstMillis()));
         List<String> missing = new ArrayList<>();
         List<String> needed = new ArrayList<>();
         groups.forEach((group, health) -> {
@@ -158,7 +160,7 @@ public final class ReadinessCheck {
         // If every node should have a replica of a group, a node without that replica is not ready. An example is a
         // cluster with three nodes and a replication factor of three. Apply this rule only if automatic placement is
         // on, because otherwise nothing would create the missing replica.
-        boolean isRepaired = !storageless && known.settings().automation() != Automation.OFF;
+        boolean isRepaired = !storageless && known.settings().automation() != AutomationSwitches.OFF;
         Map<Integer, GroupHealth> groups = new TreeMap<>();
         known.shards()
                 .keySet()

@@ -13,17 +13,17 @@ import io.elastickv.embedded.internal.node.replica.ShardMembers;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
-import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.raft.MemberId;
-import io.elastickv.embedded.internal.raft.MembershipCallback;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
-import io.elastickv.embedded.internal.raft.ReplicaStatus;
-import io.elastickv.embedded.internal.raft.core.Configuration;
-import io.elastickv.embedded.internal.raft.core.MemberChange;
-import io.elastickv.embedded.internal.raft.core.PeerProgress;
-import io.elastickv.embedded.internal.raft.core.Role;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
+import io.elastickv.embedded.internal.raft.contract.MembershipCallback;
+import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.MemberChange;
+import io.elastickv.embedded.internal.raft.core.model.PeerProgress;
+import io.elastickv.embedded.internal.raft.core.model.Role;
+import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
+import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -53,7 +53,7 @@ public final class ReplicaChanges {
      */
     private static final int MISSING_CHECK_PASSES = 5;
 
-    /** Sends an RPC to a node, like {@link io.elastickv.embedded.internal.transport.NodeRpc}. */
+    /** Sends an RPC to a node, like {@link io.elastickv.embedded.internal.transport.rpc.NodeRpc}. */
     public interface Calls {
         void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
     }

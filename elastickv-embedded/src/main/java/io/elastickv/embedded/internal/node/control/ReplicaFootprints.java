@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.node.control;
 
 import io.elastickv.embedded.internal.node.replica.ShardHost;
-import io.elastickv.embedded.internal.placement.plan.Footprint;
-import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
-import io.elastickv.embedded.internal.raft.ReplicaStatus;
+import io.elastickv.embedded.internal.placement.plan.model.DataSize;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
+import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import java.util.Map;
 import java.util.WeakHashMap;
@@ -31,40 +31,40 @@ final class ReplicaFootprints {
     /**
      * The largest size, {@code footprint}, that a replica has had since it applied the log entry {@code sinceIndex}.
      */
-    private record Peak(long sinceIndex, Footprint footprint) {}
+    private record Peak(long sinceIndex, DataSize footprint) {}
 
     private final Map<ShardHost, Peak> peaks = new WeakHashMap<>();
 
     /** Returns the data that a replica holds at this moment. */
-    static Footprint current(ShardHost host) {
+    static DataSize current(ShardHost host) {
         ShardStore store = host.stateMachine().store();
-        return new Footprint(store.size(), Math.max(0, store.dataBytes()), Math.max(0, store.indexBytes()));
+        return new DataSize(store.size(), Math.max(0, store.dataBytes()), Math.max(0, store.indexBytes()));
     }
 
     /**
      * Returns the size of the replica's data in the slots {@code first} to {@code last}. Must be called on the
      * replica's event loop.
      */
-    static Footprint ofSlots(ShardHost host, int first, int last) {
+    static DataSize ofSlots(ShardHost host, int first, int last) {
         ShardStore store = host.stateMachine().store();
-        Footprint whole = current(host);
+        DataSize whole = current(host);
         long entries = store.countKeys(first, last);
         double share = (double) entries / Math.max(1, whole.entries());
-        return new Footprint(entries, store.dataBytes(first, last), (long) (share * whole.indexBytes()));
+        return new DataSize(entries, store.dataBytes(first, last), (long) (share * whole.indexBytes()));
     }
 
     /**
      * Returns the largest size that a new replica of this shard would reach while catching up. Each call also measures
      * the current size of {@code host}, and includes that size in the estimate.
      */
-    synchronized Footprint peak(ShardHost host) {
+    synchronized DataSize peak(ShardHost host) {
         ReplicaStatus status = host.group().status();
-        Footprint footprint = current(host);
+        DataSize footprint = current(host);
         long sinceIndex = 0;
         if (!status.checkpoints().isEmpty()) {
             Snapshot newest = status.checkpoints().get(0);
             long dataBytes = newest.bytes() - CHECKPOINT_ENTRY_BYTES * newest.keys();
-            footprint = footprint.max(new Footprint(newest.keys(), dataBytes, 0));
+            footprint = footprint.max(new DataSize(newest.keys(), dataBytes, 0));
             sinceIndex = status.firstIndex() > 1 ? newest.index() : 0;
         }
         Peak before = peaks.get(host);

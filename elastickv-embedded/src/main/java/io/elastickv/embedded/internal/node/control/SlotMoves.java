@@ -1,16 +1,16 @@
 package io.elastickv.embedded.internal.node.control;
 
-import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
-import io.elastickv.embedded.internal.command.CommandLimits;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.OwnershipCommand.GiveSlots;
+import io.elastickv.embedded.internal.command.field.CommandLimits;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
+import io.elastickv.embedded.internal.common.ClusterFeature;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.shard.ChunkCopy;

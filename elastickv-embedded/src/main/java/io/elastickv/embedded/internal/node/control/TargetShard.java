@@ -4,9 +4,9 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.placement.load.MemoryReport;
-import io.elastickv.embedded.internal.placement.plan.Footprint;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
+import io.elastickv.embedded.internal.placement.plan.model.DataSize;
+import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
+import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
@@ -38,7 +38,7 @@ record TargetShard(ReplicaChanges.Calls calls, int shard, String leader) {
     }
 
     /** Asks whether the target shard's nodes have enough free memory for additional slots. */
-    void checkMemory(Footprint slots, Consumer<Answer> answer) {
+    void checkMemory(DataSize slots, Consumer<Answer> answer) {
         byte[] message = ByteWriter.encode(out -> MemoryReport.write(slots, out.putInt(shard)));
         call(RpcMethods.MERGE_CHECK_MEMORY, message, CHECK_MEMORY_NANOS, answer);
     }

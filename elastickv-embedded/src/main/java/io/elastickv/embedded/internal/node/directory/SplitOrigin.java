@@ -8,10 +8,10 @@ import io.elastickv.embedded.internal.placement.catalog.Member;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import io.elastickv.embedded.internal.placement.catalog.ShardPlacement;
 import io.elastickv.embedded.internal.raft.MemberId;
-import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
-import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -124,7 +124,7 @@ public record SplitOrigin(int shard, int parent, long epoch, List<SlotRange> slo
     }
 
     /** Creates the shard's state machine as it was before the first log entry was applied. */
-    public ShardStateMachine newMachine(StorageEngine engine) {
+    public ShardStateMachine newMachine(StorageKind engine) {
         return ShardStateMachine.create(shard, epoch, SlotRanges.of(slots), engine, StorageOptions.DEFAULTS);
     }
 }

@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.node.membership;
 
-import io.elastickv.api.internal.Backoff;
+import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -11,7 +11,7 @@ import io.elastickv.embedded.internal.node.directory.Hello;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
-import io.elastickv.embedded.internal.routing.MemoryLimits;
+import io.elastickv.embedded.internal.routing.admission.MemoryLimits;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
 import io.elastickv.embedded.internal.transport.Discovered;

@@ -1,13 +1,13 @@
 package io.elastickv.embedded.internal.node.membership;
 
-import io.elastickv.api.internal.OncePerInterval;
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.membership.JoinProtocol.Join;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.transport.PeerAddress;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
+import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
+import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;

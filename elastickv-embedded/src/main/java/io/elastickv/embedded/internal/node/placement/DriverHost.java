@@ -19,12 +19,12 @@ import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.driver.DryRun;
 import io.elastickv.embedded.internal.placement.driver.Observations;
 import io.elastickv.embedded.internal.placement.driver.PlacementDriver;
+import io.elastickv.embedded.internal.placement.driver.PlacementRequest;
 import io.elastickv.embedded.internal.placement.driver.RefusedException;
-import io.elastickv.embedded.internal.placement.driver.Request;
 import io.elastickv.embedded.internal.placement.driver.ScalingRunner;
-import io.elastickv.embedded.internal.placement.plan.Automation;
-import io.elastickv.embedded.internal.placement.plan.Plan;
-import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.placement.plan.model.AutomationSwitches;
+import io.elastickv.embedded.internal.placement.plan.model.Plan;
+import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -138,7 +138,9 @@ final class DriverHost implements AutoCloseable {
         try {
             runPass(drives);
         } finally {
-            scheduleAfter(drives && leading && driver.isBusy(clock.getAsLong()) ? BUSY_PASS_MILLIS : PASS_MILLIS, this::runAndReschedule);
+            scheduleAfter(
+                    drives && leading && driver.isBusy(clock.getAsLong()) ? BUSY_PASS_MILLIS : PASS_MILLIS,
+                    this::runAndReschedule);
         }
     }
 
@@ -194,7 +196,7 @@ final class DriverHost implements AutoCloseable {
                 past -> driver.hasJustEnded(past, now),
                 observations.nodes(),
                 reports.opsPerSecond(),
-                node -> driver.request(new Request.Drain(node), now),
+                node -> driver.request(new PlacementRequest.Drain(node), now),
                 now);
         publish();
     }
@@ -263,14 +265,14 @@ final class DriverHost implements AutoCloseable {
         return new Answer(State.DONE, Long.toString(operation), Bytes.copyOf(body));
     }
 
-    private static Request decode(AdminProtocol.Request request) {
+    private static PlacementRequest decode(AdminProtocol.Request request) {
         List<String> given = request.arguments();
         return switch (request.kind()) {
             case JOIN -> {
                 PeerAddress address = PeerAddress.parse(given.get(2));
                 // Nodes of the first release do not send their version.
                 int version = given.size() > 4 ? number(given.get(4)) : ClusterVersion.FIRST;
-                yield new Request.Join(
+                yield new PlacementRequest.Join(
                         given.get(0),
                         address.host(),
                         address.port(),
@@ -279,15 +281,15 @@ final class DriverHost implements AutoCloseable {
                         version,
                         given.size() > 5 && Boolean.parseBoolean(given.get(5)));
             }
-            case DRAIN -> new Request.Drain(given.get(0));
-            case HOLD_UPGRADE -> new Request.HoldUpgrade(Boolean.parseBoolean(given.get(0)));
-            case STAY -> new Request.Stay(given.get(0));
-            case REPLICATION -> new Request.SetReplicationFactor(number(given.get(0)));
-            case AUTOMATION -> new Request.SetAutomation(Automation.valueOf(given.get(0)));
-            case SPLIT -> new Request.Split(number(given.get(0)), number(given.get(1)));
-            case MERGE -> new Request.Merge(number(given.get(0)), number(given.get(1)));
-            case MOVE -> new Request.Move(number(given.get(0)), given.get(1), given.get(2));
-            case TRANSFER -> new Request.Transfer(number(given.get(0)), given.get(1));
+            case DRAIN -> new PlacementRequest.Drain(given.get(0));
+            case HOLD_UPGRADE -> new PlacementRequest.HoldUpgrade(Boolean.parseBoolean(given.get(0)));
+            case STAY -> new PlacementRequest.Stay(given.get(0));
+            case REPLICATION -> new PlacementRequest.SetReplicationFactor(number(given.get(0)));
+            case AUTOMATION -> new PlacementRequest.SetAutomation(AutomationSwitches.valueOf(given.get(0)));
+            case SPLIT -> new PlacementRequest.Split(number(given.get(0)), number(given.get(1)));
+            case MERGE -> new PlacementRequest.Merge(number(given.get(0)), number(given.get(1)));
+            case MOVE -> new PlacementRequest.Move(number(given.get(0)), given.get(1), given.get(2));
+            case TRANSFER -> new PlacementRequest.Transfer(number(given.get(0)), given.get(1));
             case PLAN, LOADS -> throw new IllegalArgumentException(request.kind() + " is a read-only request");
         };
     }

@@ -21,7 +21,7 @@ import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.catalog.PastOperation;
 import io.elastickv.embedded.internal.placement.load.LoadInfos;
 import io.elastickv.embedded.internal.placement.load.LoadTable;
-import io.elastickv.embedded.internal.placement.plan.NodeState;
+import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.embedded.internal.node.directory.SplitOrigin;
-import io.elastickv.embedded.internal.placement.plan.Descriptions;
-import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.placement.plan.model.Descriptions;
+import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,12 +3,12 @@ package io.elastickv.embedded.internal.node.replica;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
-import io.elastickv.embedded.internal.raft.GroupTransport;
 import io.elastickv.embedded.internal.raft.MemberId;
-import io.elastickv.embedded.internal.raft.core.RaftMessage;
-import io.elastickv.embedded.internal.raft.core.RaftMessageCodec;
+import io.elastickv.embedded.internal.raft.contract.GroupTransport;
+import io.elastickv.embedded.internal.raft.core.model.RaftMessage;
+import io.elastickv.embedded.internal.raft.core.model.RaftMessageCodec;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
-import io.elastickv.embedded.internal.transport.EncodedMessage;
+import io.elastickv.embedded.internal.transport.rpc.EncodedMessage;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashMap;

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.node.replica;
 
-import io.elastickv.api.internal.OncePerInterval;
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
@@ -9,7 +9,7 @@ import io.elastickv.embedded.internal.node.checkpoint.CheckpointService;
 import io.elastickv.embedded.internal.node.checkpoint.Checkpointer;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
-import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;

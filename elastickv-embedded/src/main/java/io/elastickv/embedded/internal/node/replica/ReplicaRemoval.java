@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.embedded.internal.common.GroupName;
-import io.elastickv.embedded.internal.raft.core.HardState;
+import io.elastickv.embedded.internal.raft.core.model.HardState;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;

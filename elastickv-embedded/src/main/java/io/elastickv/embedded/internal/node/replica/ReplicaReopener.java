@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.node.replica;
 
-import io.elastickv.api.internal.Backoff;
+import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.GroupName;
-import io.elastickv.embedded.internal.raft.core.HistoryReplacedException;
+import io.elastickv.embedded.internal.raft.core.model.HistoryReplacedException;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
-import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import java.util.List;

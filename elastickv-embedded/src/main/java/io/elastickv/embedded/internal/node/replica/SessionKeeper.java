@@ -1,18 +1,18 @@
 package io.elastickv.embedded.internal.node.replica;
 
-import io.elastickv.api.internal.ClusterFeature;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
+import io.elastickv.embedded.internal.common.ClusterFeature;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
-import io.elastickv.embedded.internal.raft.ProposalCallback;
 import io.elastickv.embedded.internal.raft.Replica;
-import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
+import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.shard.PartialCopy;
-import io.elastickv.embedded.internal.shard.SessionLimits;
+import io.elastickv.embedded.internal.shard.session.SessionLimits;
 import java.util.Collection;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;

@@ -7,12 +7,12 @@ import io.elastickv.embedded.internal.placement.load.LoadReporter;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
-import io.elastickv.embedded.internal.raft.ReplicaStatus;
-import io.elastickv.embedded.internal.raft.core.Configuration;
-import io.elastickv.embedded.internal.raft.core.Role;
+import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
-import io.elastickv.embedded.internal.transport.RaftStatus;
+import io.elastickv.embedded.internal.transport.diagnostics.GroupDiagnosis;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -173,9 +173,9 @@ public final class ShardHost implements LocalShard {
     }
 
     /** Returns the status that is shown to operators. May be called on any thread. */
-    public RaftStatus raftStatus() {
+    public GroupDiagnosis raftStatus() {
         ReplicaStatus status = group.status();
-        return new RaftStatus(
+        return new GroupDiagnosis(
                 status.role() == Role.LEADER,
                 status.leader(),
                 status.term(),

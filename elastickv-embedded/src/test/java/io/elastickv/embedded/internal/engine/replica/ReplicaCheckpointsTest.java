@@ -12,7 +12,7 @@ import io.elastickv.embedded.internal.raft.FakeSnapshots.Arrived;
 import io.elastickv.embedded.internal.raft.FakeSnapshots.Fetch;
 import io.elastickv.embedded.internal.raft.GroupCheckpoints;
 import io.elastickv.embedded.internal.raft.ManualLoop;
-import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.engine.Members;
 import io.elastickv.embedded.internal.engine.SnapshotPoint;
-import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;

@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.node.checkpoint;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elastickv.embedded.internal.raft.GroupSnapshots.Snapshot;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import java.nio.file.Path;

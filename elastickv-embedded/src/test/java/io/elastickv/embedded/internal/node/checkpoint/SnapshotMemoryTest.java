@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.embedded.internal.node.checkpoint.TransferFixture.End;
 import io.elastickv.embedded.internal.node.checkpoint.TransferFixture.Node;
-import io.elastickv.embedded.internal.placement.plan.Footprint;
+import io.elastickv.embedded.internal.placement.plan.model.DataSize;
 import io.elastickv.embedded.internal.shard.StateDiscardedException;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException;
@@ -112,17 +112,17 @@ class SnapshotMemoryTest {
     @Test
     void concurrentSnapshotsShareTheFreeMemory() throws IOException {
         SnapshotMemory memory =
-                new SnapshotMemory(() -> heap(30 * MB, 100 * MB), () -> heap(0, 100 * MB), Footprint.NONE);
-        Footprint shard = new Footprint(10, 20 * MB, 0);
+                new SnapshotMemory(() -> heap(30 * MB, 100 * MB), () -> heap(0, 100 * MB), DataSize.NONE);
+        DataSize shard = new DataSize(10, 20 * MB, 0);
         memory.reserveGrowth("first", shard, () -> shard);
         memory.reserveGrowth("second", shard, () -> shard);
 
         assertThat(memory.reserveSecondCopy("first", shard)).isTrue();
         assertThat(memory.reserveSecondCopy("second", shard)).isFalse();
-        assertThatThrownBy(() -> memory.reserveGrowth("third", shard, () -> Footprint.NONE))
+        assertThatThrownBy(() -> memory.reserveGrowth("third", shard, () -> DataSize.NONE))
                 .hasMessageContaining("does not fit");
         memory.release("first");
-        memory.reserveGrowth("third", shard, () -> Footprint.NONE);
+        memory.reserveGrowth("third", shard, () -> DataSize.NONE);
     }
 
     @Test

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
-import io.elastickv.embedded.internal.placement.plan.Footprint;
-import io.elastickv.embedded.internal.placement.plan.MemoryRoom;
-import io.elastickv.embedded.internal.placement.plan.MemoryRoom.Pool;
+import io.elastickv.embedded.internal.placement.plan.model.DataSize;
+import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom;
+import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom.Pool;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Amounts of free memory for nodes that fetch snapshots. */
@@ -20,6 +20,6 @@ public final class SnapshotRooms {
         return new SnapshotMemory(
                 () -> snapshots.getAndIncrement() % 2 == 0 ? heap(0, 1) : MemoryRoom.UNKNOWN,
                 () -> MemoryRoom.UNKNOWN,
-                Footprint.NONE);
+                DataSize.NONE);
     }
 }

@@ -5,28 +5,28 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
-import io.elastickv.embedded.internal.command.ExpiryChange;
-import io.elastickv.embedded.internal.command.Precondition;
-import io.elastickv.embedded.internal.command.Query;
-import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.field.ExpiryChange;
+import io.elastickv.embedded.internal.command.field.Precondition;
+import io.elastickv.embedded.internal.command.query.Query;
+import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
-import io.elastickv.embedded.internal.placement.plan.Footprint;
-import io.elastickv.embedded.internal.placement.plan.MemoryRoom;
-import io.elastickv.embedded.internal.raft.GroupSnapshots;
-import io.elastickv.embedded.internal.raft.GroupSnapshots.Incoming;
-import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.placement.plan.model.DataSize;
+import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Incoming;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
-import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
-import io.elastickv.embedded.internal.transport.EncodedMessage;
-import io.elastickv.embedded.internal.transport.Responder;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
-import io.elastickv.embedded.internal.transport.RpcHandler;
+import io.elastickv.embedded.internal.transport.rpc.EncodedMessage;
+import io.elastickv.embedded.internal.transport.rpc.Responder;
+import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
+import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
+import io.elastickv.embedded.internal.transport.rpc.RpcHandler;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -78,7 +78,7 @@ final class TransferFixture implements AutoCloseable {
         final List<Integer> wanted = new ArrayList<>();
         final Map<Integer, RpcHandler> handlers = new HashMap<>();
         final ShardStateMachine machine =
-                ShardStateMachine.create(GROUP, 1, SlotRanges.of(0, 16383), StorageEngine.HEAP, SMALL);
+                ShardStateMachine.create(GROUP, 1, SlotRanges.of(0, 16383), StorageKind.HEAP, SMALL);
         final CheckpointDirectory directory;
         final ShardCheckpoints checkpoints;
         final SnapshotServer server;
@@ -93,7 +93,7 @@ final class TransferFixture implements AutoCloseable {
                     TransferFixture.this::call,
                     TransferFixture.this::after,
                     () -> nanos,
-                    new SnapshotMemory(() -> belowLimit, () -> physical, Footprint.NONE));
+                    new SnapshotMemory(() -> belowLimit, () -> physical, DataSize.NONE));
             checkpoints = new ShardCheckpoints(
                     GROUP, machine, directory, fetcher, queue::add, retained, DutyCycle.steady(), figures, () -> nanos);
             server = new SnapshotServer(

@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.node.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elastickv.embedded.internal.raft.core.PeerProgress;
+import io.elastickv.embedded.internal.raft.core.model.PeerProgress;
 import org.junit.jupiter.api.Test;
 
 class ControlProtocolTest {

@@ -2,16 +2,16 @@ package io.elastickv.embedded.internal.node.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elastickv.embedded.internal.placement.plan.Footprint;
-import io.elastickv.embedded.internal.placement.plan.MemoryRoom;
-import io.elastickv.embedded.internal.placement.plan.MemoryRoom.Pool;
+import io.elastickv.embedded.internal.placement.plan.model.DataSize;
+import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom;
+import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom.Pool;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class MemoryReservationsTest {
 
-    private static final Footprint REPLICA = new Footprint(0, 400, 0);
+    private static final DataSize REPLICA = new DataSize(0, 400, 0);
 
     private long freeBytes = 1_000;
     private long nanos;

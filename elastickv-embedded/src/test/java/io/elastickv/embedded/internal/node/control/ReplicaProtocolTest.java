@@ -12,7 +12,7 @@ import io.elastickv.embedded.internal.node.control.ReplicaProtocol.Made;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol.Make;
 import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
-import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.elastickv.embedded.internal.node.control.Survivors.Replica;
 import io.elastickv.embedded.internal.node.membership.LostMajorities;
-import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;

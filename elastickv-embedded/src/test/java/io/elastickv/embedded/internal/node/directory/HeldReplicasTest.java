@@ -8,7 +8,7 @@ import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
-import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

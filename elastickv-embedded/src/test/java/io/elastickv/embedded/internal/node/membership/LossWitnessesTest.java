@@ -7,7 +7,7 @@ import io.elastickv.embedded.internal.node.control.Reach;
 import io.elastickv.embedded.internal.node.control.Survivors.Replica;
 import io.elastickv.embedded.internal.node.control.Survivors.Report;
 import io.elastickv.embedded.internal.node.membership.LossWitnesses.Objection;
-import io.elastickv.embedded.internal.raft.core.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.PlannedOperation;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
-import io.elastickv.embedded.internal.placement.plan.Operation;
-import io.elastickv.embedded.internal.placement.plan.Plan;
-import io.elastickv.embedded.internal.placement.plan.Rule;
+import io.elastickv.embedded.internal.placement.plan.model.Operation;
+import io.elastickv.embedded.internal.placement.plan.model.Plan;
+import io.elastickv.embedded.internal.placement.plan.model.Rule;
 import org.junit.jupiter.api.Test;
 
 class OperationInfosTest {

@@ -9,25 +9,25 @@ import ch.qos.logback.classic.Logger;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
-import io.elastickv.embedded.internal.command.Query;
-import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.query.Query;
+import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.files.FaultyFiles;
-import io.elastickv.embedded.internal.raft.core.Configuration;
-import io.elastickv.embedded.internal.raft.core.EntryKind;
-import io.elastickv.embedded.internal.raft.core.HardState;
-import io.elastickv.embedded.internal.raft.core.LogEntry;
-import io.elastickv.embedded.internal.raft.core.LogLoss;
-import io.elastickv.embedded.internal.raft.core.RestoredState;
-import io.elastickv.embedded.internal.raft.log.Durability;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.EntryKind;
+import io.elastickv.embedded.internal.raft.core.model.HardState;
+import io.elastickv.embedded.internal.raft.core.model.LogEntry;
+import io.elastickv.embedded.internal.raft.core.model.LogLoss;
+import io.elastickv.embedded.internal.raft.core.model.RestoredState;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
+import io.elastickv.embedded.internal.raft.log.SyncMode;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.shard.StateCapture;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
-import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -83,7 +83,7 @@ class ShardRecoveryTest {
     private void start(NodeLogOptions options) throws IOException {
         log = NodeLog.open(options);
         checkpoints = CheckpointDirectory.open(files, CHECKPOINTS, GROUP);
-        machine = ShardStateMachine.create(GROUP, 1, SlotRanges.of(0, 16383), StorageEngine.HEAP, SMALL);
+        machine = ShardStateMachine.create(GROUP, 1, SlotRanges.of(0, 16383), StorageKind.HEAP, SMALL);
         open.add(machine);
     }
 
@@ -350,13 +350,13 @@ class ShardRecoveryTest {
 
     @Test
     void recoveryReportsALossOfMemoryAndWhetherItIsAccepted() throws IOException {
-        start(options().withDurability(Durability.MEMORY).withBootId(() -> "one"));
+        start(options().withDurability(SyncMode.MEMORY).withBootId(() -> "one"));
         LogBatch batch = batch().add(GROUP, new HardState(1, "a"));
         for (long i = 1; i <= 5; i++) {
             batch.add(GROUP, increment(i));
         }
         write(batch.addCommit(GROUP, 5));
-        NodeLogOptions nextBoot = options().withDurability(Durability.MEMORY).withBootId(() -> "two");
+        NodeLogOptions nextBoot = options().withDurability(SyncMode.MEMORY).withBootId(() -> "two");
         for (int i = 0; i < 2; i++) {
             start(nextBoot);
             assertThat(recover(false).restored().memoryLost()).isTrue();

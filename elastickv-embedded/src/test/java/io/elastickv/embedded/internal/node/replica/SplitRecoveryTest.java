@@ -9,14 +9,14 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
-import io.elastickv.embedded.internal.command.Query;
-import io.elastickv.embedded.internal.command.QueryResult;
+import io.elastickv.embedded.internal.command.query.Query;
+import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
-import io.elastickv.embedded.internal.raft.core.Configuration;
-import io.elastickv.embedded.internal.raft.core.EntryKind;
-import io.elastickv.embedded.internal.raft.core.HardState;
-import io.elastickv.embedded.internal.raft.core.LogEntry;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.EntryKind;
+import io.elastickv.embedded.internal.raft.core.model.HardState;
+import io.elastickv.embedded.internal.raft.core.model.LogEntry;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
@@ -24,7 +24,7 @@ import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.shard.StateCapture;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
-import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -123,7 +123,7 @@ class SplitRecoveryTest {
 
     private static ShardStateMachine empty(int shard) {
         return ShardStateMachine.create(
-                shard, 1, SlotRanges.of(0, 16383), StorageEngine.HEAP, new StorageOptions(4096, 64, 2, 64));
+                shard, 1, SlotRanges.of(0, 16383), StorageKind.HEAP, new StorageOptions(4096, 64, 2, 64));
     }
 
     /** Opens the log and recovers the parent, whose replay may split off the child. */

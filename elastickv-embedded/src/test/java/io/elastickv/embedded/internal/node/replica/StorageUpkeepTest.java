@@ -7,11 +7,11 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
-import io.elastickv.embedded.internal.command.ExpiryChange;
-import io.elastickv.embedded.internal.command.Precondition;
+import io.elastickv.embedded.internal.command.field.ExpiryChange;
+import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
-import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -26,7 +26,7 @@ class StorageUpkeepTest {
     private static final int KEYS = 3_000;
 
     private final ShardStateMachine shard = ShardStateMachine.create(
-            0, 1, SlotRanges.of(0, KeySlot.COUNT - 1), StorageEngine.OFF_HEAP, StorageOptions.DEFAULTS);
+            0, 1, SlotRanges.of(0, KeySlot.COUNT - 1), StorageKind.OFF_HEAP, StorageOptions.DEFAULTS);
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private long nanos;
     private final StorageUpkeep upkeep = new StorageUpkeep(() -> List.of(shard), tasks::add, () -> nanos);

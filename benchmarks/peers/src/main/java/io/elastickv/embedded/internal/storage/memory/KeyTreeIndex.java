@@ -5,7 +5,7 @@ import io.elastickv.benchmarks.OrderedIndex;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.storage.engine.Bucket;
 import io.elastickv.embedded.internal.storage.engine.Page;
-import io.elastickv.embedded.internal.storage.engine.StorageEngine;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.util.Arrays;
 import java.util.List;
@@ -20,8 +20,8 @@ public final class KeyTreeIndex implements OrderedIndex {
 
     /** Creates an empty index. */
     public KeyTreeIndex() {
-        StorageEngine.OFF_HEAP.checkStart();
-        Bucket bucket = StorageEngine.OFF_HEAP.newBucket(StorageOptions.DEFAULTS, null);
+        StorageKind.OFF_HEAP.checkStart();
+        Bucket bucket = StorageKind.OFF_HEAP.newBucket(StorageOptions.DEFAULTS, null);
         KeyTree.Pages pages = new KeyTree.Pages() {
             @Override
             public Page newPage() {

@@ -1,0 +1,291 @@
+package io.elastickv.benchmarks.elastic;
+
+import io.elastickv.benchmarks.BenchmarkMain;
+import io.elastickv.benchmarks.measure.ProcessUsage;
+import io.elastickv.embedded.LoadSpreading;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Measures how a multi-process cluster grows, shrinks and resolves hot spots. */
+@Command(
+        name = "elastic",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        usageHelpAutoWidth = true,
+        description = "Runs each node in a separate process, and measures how the cluster reacts to load and "
+                + "how its reactions affect requests.")
+public final class ElasticCommand implements Callable<Integer> {
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    /** The available scenarios. */
+    public enum Run {
+        HOT_SHARD,
+        MOVING_HOT_SPOT,
+        HOT_KEY,
+        JOIN,
+        SCALE,
+        SPLIT,
+        PAUSES,
+        SPEEDUP
+    }
+
+    @Parameters(
+            paramLabel = "SCENARIO",
+            description = "The scenario. hot-shard sends all load to one shard of a five-node cluster. "
+                    + "moving-hot-spot sends all load to slots that change regularly, first with automation off "
+                    + "and then with automation on. hot-key sends 90%% of the operations to one key. join adds a "
+                    + "fourth node to three busy nodes. scale grows three nodes to five, drains two, "
+                    + "adds one and kills one. split splits a large shard. pauses transfers leadership, moves "
+                    + "replicas, splits and merges, one operation at a time. speedup compares clusters of "
+                    + "different sizes.")
+    private Run run = Run.HOT_SHARD;
+
+    @Option(
+            names = "--load",
+            paramLabel = "N",
+            defaultValue = "64",
+            description = "The number of operations in flight.")
+    private int load = 64;
+
+    @Option(
+            names = "--rate",
+            paramLabel = "N",
+            description = "Limits the load to N operations per second, so that CPU capacity is left to spare."
+                    + " Applies to the scenarios hot-shard, split and pauses. Latency is measured from each"
+                    + " operation's scheduled start.")
+    private double rate = Double.POSITIVE_INFINITY;
+
+    @Option(
+            names = "--warm",
+            paramLabel = "S",
+            defaultValue = "0",
+            description = "For hot-shard, moving-hot-spot, join, pauses and speedup: the seconds of load on all "
+                    + "shards before measuring starts.")
+    private int warm;
+
+    @Option(
+            names = "--spread-load",
+            paramLabel = "WHEN",
+            defaultValue = "when-saturated",
+            description = "Sets when the cluster moves load between nodes. With 'when-saturated', load moves only"
+                    + " if one node is saturated while another has spare capacity, which rarely happens unless"
+                    + " --quota limits the nodes' CPU time. With 'when-uneven', load moves whenever it is"
+                    + " uneven, so the cluster reacts even without a CPU limit. Applies to the scenarios"
+                    + " hot-shard, moving-hot-spot, hot-key, join and speedup. Default: ${DEFAULT-VALUE}")
+    private LoadSpreading spreading = LoadSpreading.WHEN_SATURATED;
+
+    @Option(
+            names = "--seconds",
+            paramLabel = "S",
+            defaultValue = "10",
+            description = "How long each phase is measured.")
+    private int seconds = 10;
+
+    @Option(
+            names = "--most",
+            paramLabel = "S",
+            defaultValue = "60",
+            description = "The maximum seconds to wait for the cluster to react.")
+    private int most = 60;
+
+    @Option(
+            names = "--entries",
+            paramLabel = "N",
+            defaultValue = "1000000",
+            description = "For split: the number of entries in the shard.")
+    private int entries = 1_000_000;
+
+    @Option(
+            names = "--rounds",
+            paramLabel = "N",
+            defaultValue = "11",
+            description = "For split, pauses and speedup: the number of repetitions.")
+    private int rounds = 11;
+
+    @Option(
+            names = "--nodes",
+            paramLabel = "N",
+            description = "For speedup: the number of nodes in the smaller cluster. Default: ${DEFAULT-VALUE}")
+    private int nodes = 3;
+
+    @Option(
+            names = "--sizes",
+            paramLabel = "N",
+            split = ",",
+            description = "For speedup: the numbers of nodes to compare. Default: --nodes and twice as many")
+    private @Nullable List<Integer> sizes;
+
+    @Option(
+            names = "--proportional",
+            description = "Scales the load in proportion to the number of nodes. The first cluster in --sizes gets"
+                    + " the load that --load specifies. Applies to the speedup scenario.")
+    private boolean proportional;
+
+    @Option(
+            names = "--settle",
+            paramLabel = "S",
+            description = "For join and speedup: the seconds of load between the warm-up and the measurement, during "
+                    + "which the quota already applies. Default: half of --seconds")
+    private @Nullable Integer settle;
+
+    @Option(
+            names = "--keys",
+            paramLabel = "uniform|zipf|both",
+            defaultValue = "both",
+            description = "For hot-shard: the distribution of the keys. Default: ${DEFAULT-VALUE}")
+    private HotShardRun.Keys keys = HotShardRun.Keys.BOTH;
+
+    @Option(
+            names = "--keys-count",
+            paramLabel = "N",
+            description = "For hot-shard: the number of keys in the hot shard. Default: ${DEFAULT-VALUE}")
+    private int keysCount = ElasticSetup.KEYS;
+
+    @Option(
+            names = "--dwell",
+            paramLabel = "S",
+            description = "For moving-hot-spot: the seconds after which the hot spot moves. Default: ${DEFAULT-VALUE}")
+    private int dwell = 30;
+
+    @Option(
+            names = "--duration",
+            paramLabel = "S",
+            description = "For moving-hot-spot: the seconds with automation on, rounded up to a multiple of --dwell "
+                    + "(default: 300). For join: the seconds to measure after the new node is ready (default: 60).")
+    private @Nullable Integer duration;
+
+    @Option(
+            names = "--baseline",
+            paramLabel = "S",
+            description = "For moving-hot-spot: the seconds with automation off, rounded up to a multiple of --dwell. "
+                    + "Default: --duration")
+    private @Nullable Integer baseline;
+
+    @Option(
+            names = "--plot",
+            paramLabel = "FILE.svg",
+            description = "For hot-shard, moving-hot-spot, join and speedup (last round): writes a plot of the "
+                    + "throughput over time, with the placement operations.")
+    private @Nullable Path plot;
+
+    @Option(
+            names = "--quota",
+            paramLabel = "PERCENT",
+            description = "For hot-shard, moving-hot-spot, join and speedup: the percentage of one processor that "
+                    + "each node may use after the warm-up. Requires Linux and root.")
+    private int quotaPercent;
+
+    @Option(
+            names = "--quota-period",
+            paramLabel = "MS",
+            description = "How often the quota is renewed. Default: ${DEFAULT-VALUE}")
+    private int quotaMillis = 10;
+
+    @Option(names = "--data", paramLabel = "DIR", description = "The parent of the benchmark's data directory.")
+    private @Nullable Path data;
+
+    private void validate() {
+        if (!(rate > 0)) {
+            throw new ParameterException(spec.commandLine(), "--rate " + rate + ": must be positive");
+        }
+        if (warm < 0) {
+            throw new ParameterException(spec.commandLine(), "--warm " + warm + ": must not be negative");
+        }
+        if (nodes < 1 || rounds < 1) {
+            throw new ParameterException(spec.commandLine(), "--nodes and --rounds must be positive");
+        }
+        if (quotaPercent != 0 && (quotaPercent < 0 || quotaPercent * quotaMillis < 100 || quotaMillis > 1_000)) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--quota " + quotaPercent + " --quota-period " + quotaMillis
+                            + ": the period must be at most 1000 ms, and the quota must amount to at least 1 ms per "
+                            + "period");
+        }
+        requireAtLeast(1, "--keys-count", keysCount);
+        requireAtLeast(1, "--dwell", dwell);
+        requireAtLeast(1, "--duration", duration);
+        requireAtLeast(1, "--baseline", baseline);
+        requireAtLeast(0, "--settle", settle);
+        sizes().forEach(size -> requireAtLeast(1, "--sizes", size));
+        if (plot != null
+                && !List.of(Run.HOT_SHARD, Run.MOVING_HOT_SPOT, Run.JOIN, Run.SPEEDUP)
+                        .contains(run)) {
+            throw new ParameterException(
+                    spec.commandLine(), "--plot: only hot-shard, moving-hot-spot, join and speedup can be plotted");
+        }
+        if (plot != null && (Files.isDirectory(plot) || !Files.isDirectory(plot.resolveSibling(".")))) {
+            throw new ParameterException(
+                    spec.commandLine(), "--plot " + plot + ": must be a file in an existing directory");
+        }
+    }
+
+    private void requireAtLeast(int least, String option, @Nullable Integer value) {
+        if (value != null && value < least) {
+            throw new ParameterException(spec.commandLine(), option + " " + value + ": must be at least " + least);
+        }
+    }
+
+    private List<Integer> sizes() {
+        return sizes != null ? sizes : List.of(nodes, 2 * nodes);
+    }
+
+    /** Returns the number of positions that the moving hot spot needs to fill the given time. */
+    private int windows(@Nullable Integer totalSeconds) {
+        return ((totalSeconds != null ? totalSeconds : 300) - 1) / dwell + 1;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        validate();
+        Path parent = data != null ? data : Path.of(System.getProperty("java.io.tmpdir"));
+        Path directory = Files.createTempDirectory(Files.createDirectories(parent), "elastickv-elastic-");
+        System.out.printf(
+                "JDK %s, %d processors, machine load %.2f at the start%n",
+                Runtime.version(), Runtime.getRuntime().availableProcessors(), ProcessUsage.machineLoad());
+        Duration window = Duration.ofSeconds(seconds);
+        Duration settling = settle != null ? Duration.ofSeconds(settle) : window.dividedBy(2);
+        List<Timeline> timelines = new ArrayList<>();
+        try (CpuQuota quota = new CpuQuota(quotaPercent, quotaMillis)) {
+            ElasticSetup setup =
+                    new ElasticSetup(spreading, quota, load, Duration.ofSeconds(warm), window, timelines::add);
+            long failed = switch (run) {
+                case HOT_SHARD -> new HotShardRun(setup, rate, most, keysCount).run(directory, keys);
+                case MOVING_HOT_SPOT ->
+                    new MovingHotSpotRun(
+                                    setup,
+                                    Duration.ofSeconds(dwell),
+                                    windows(baseline != null ? baseline : duration),
+                                    windows(duration))
+                            .run(directory);
+                case HOT_KEY -> new HotKeyRun(spreading, load, window, most).run(directory);
+                case JOIN ->
+                    new JoinRun(setup, settling, most, Duration.ofSeconds(duration != null ? duration : 60))
+                            .run(directory);
+                case SPEEDUP -> new SpeedupRun(setup, sizes(), proportional, settling, rounds).run(directory);
+                case SCALE -> new ScaleRun(load, window).run(directory);
+                case SPLIT -> new SplitRun(entries, rate, rounds, window).run(directory);
+                case PAUSES -> new PauseRun(load, rate, Duration.ofSeconds(warm), rounds).run(directory);
+            };
+            if (plot != null) {
+                Files.writeString(plot, TimelinePlot.svg(timelines));
+            }
+            return failed == 0 ? 0 : 1;
+        } finally {
+            BenchmarkMain.remove(directory);
+        }
+    }
+}

@@ -1,0 +1,107 @@
+package io.elastickv.benchmarks.measure;
+
+import com.sun.management.OperatingSystemMXBean;
+import io.elastickv.embedded.StorageEngine;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryUsage;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import javax.management.JMException;
+import javax.management.ObjectName;
+
+/** Reports the CPU and memory usage of this process. */
+public final class ProcessUsage {
+
+    private static final OperatingSystemMXBean SYSTEM =
+            ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
+
+    private ProcessUsage() {}
+
+    /** Returns the CPU time of all threads in nanoseconds. */
+    public static long cpuNanos() {
+        return SYSTEM.getProcessCpuTime();
+    }
+
+    /** Returns the recent CPU utilization of the whole machine, from 0 to 1, or a negative value if it is unknown. */
+    public static double machineLoad() {
+        return SYSTEM.getCpuLoad();
+    }
+
+    /** Returns whether the whole heap is resident from the start. If so, any growth of resident memory is off-heap. */
+    public static boolean heapIsResident() {
+        return ManagementFactory.getRuntimeMXBean().getInputArguments().contains("-XX:+AlwaysPreTouch");
+    }
+
+    /**
+     * Releases unused native memory to the operating system. Without this step, a later measurement could reuse memory
+     * that earlier work has freed, and the resident memory would not grow. Does nothing if the JVM lacks the diagnostic
+     * command.
+     */
+    public static void trimNativeHeap() {
+        try {
+            ManagementFactory.getPlatformMBeanServer()
+                    .invoke(
+                            new ObjectName("com.sun.management:type=DiagnosticCommand"),
+                            "systemTrimNativeHeap",
+                            new Object[0],
+                            new String[0]);
+        } catch (JMException e) {
+            System.err.println("this JVM cannot trim its native heap, so the memory figures may be too low: " + e);
+        }
+    }
+
+    /**
+     * The memory usage of the process in bytes.
+     *
+     * @param heapUsed the size of the live objects, measured directly after a garbage collection
+     * @param heapCommitted the committed heap, of which only the pages that have been used are resident
+     * @param resident VmRSS, or -1 if the system does not report it
+     * @param anonymous the resident memory that is not a mapped file (RssAnon plus RssShmem), or -1 if the system does
+     *     not report it
+     */
+    public record Memory(long heapUsed, long heapCommitted, long resident, long anonymous) {
+
+        /** Runs the garbage collector and then measures the memory usage. */
+        public static Memory now() {
+            // Collect twice, because objects that have cleaners are freed only by the second collection.
+            System.gc();
+            System.gc();
+            MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
+            long anonymous = status("RssAnon:");
+            long shared = status("RssShmem:");
+            return new Memory(
+                    heap.getUsed(),
+                    heap.getCommitted(),
+                    status("VmRSS:"),
+                    anonymous < 0 ? -1 : anonymous + Math.max(0, shared));
+        }
+
+        /** Returns the growth of the resident memory since an earlier measurement, or NaN if it is unknown. */
+        public double residentGrowth(Memory earlier) {
+            return anonymous < 0 ? Double.NaN : anonymous - earlier.anonymous;
+        }
+
+        /** Returns the growth of the live heap, plus the growth of the resident memory for off-heap storage. */
+        public double growth(Memory earlier, StorageEngine engine) {
+            double heap = (double) heapUsed - earlier.heapUsed;
+            return engine == StorageEngine.HEAP ? heap : heap + residentGrowth(earlier);
+        }
+
+        private static long status(String field) {
+            try {
+                for (String line : Files.readAllLines(Path.of("/proc/self/status"))) {
+                    if (line.startsWith(field)) {
+                        return Long.parseLong(line.substring(field.length())
+                                        .replace("kB", "")
+                                        .strip())
+                                * 1024;
+                    }
+                }
+            } catch (IOException e) {
+                // This system is not Linux.
+            }
+            return -1;
+        }
+    }
+}

@@ -1,0 +1,169 @@
+package io.elastickv.benchmarks.measure;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Compares workloads by running them alternately, so that other activity on the machine affects all workloads equally.
+ */
+public final class Turns {
+    /** A workload and its results. */
+    public static final class Series {
+        private final String name;
+        private final Supplier<? extends Load> load;
+        private final List<Double> rates = new ArrayList<>();
+        private long succeeded;
+        private long failed;
+
+        public Series(String name, Supplier<? extends Load> load) {
+            this.name = name;
+            this.load = load;
+        }
+
+        /** Returns the number of operations that have succeeded, including those of the warm-up. */
+        public long succeeded() {
+            return succeeded;
+        }
+
+        /** Returns the number of operations that have failed, including those of the warm-up. */
+        public long failed() {
+            return failed;
+        }
+
+        private Samples rates() {
+            Samples samples = new Samples();
+            rates.forEach(samples::add);
+            return samples;
+        }
+
+        private Samples ratiosTo(Series baseline) {
+            Samples ratios = new Samples();
+            for (int round = 0; round < rates.size(); round++) {
+                ratios.add(rates.get(round) / baseline.rates.get(round));
+            }
+            return ratios;
+        }
+
+        /** Prints the median and the range of the per-round ratios between this workload and {@code baseline}. */
+        public void printRatioTo(Series baseline) {
+            System.out.println("  ratio of [" + name + "] to [" + baseline.name + "]: "
+                    + ratiosTo(baseline).format("%,.2f"));
+        }
+
+        private double run(Duration duration) throws InterruptedException {
+            Load running = load.get();
+            running.awaitSteady();
+            long before = running.succeeded();
+            long startNanos = System.nanoTime();
+            TimeUnit.NANOSECONDS.sleep(duration.toNanos());
+            double rate = (running.succeeded() - before) * 1e9 / (System.nanoTime() - startNanos);
+            failed += running.stopAndCountFailed();
+            succeeded += running.succeeded();
+            return rate;
+        }
+    }
+
+    /** Each pass takes half of the requested warm-up time per workload. */
+    private static final int MAX_WARMUP_PASSES = 10;
+
+    private final Duration warmup;
+    private final Duration window;
+    private final int rounds;
+    private long failed;
+
+    public Turns(Duration warmup, Duration window, int rounds) {
+        this.warmup = warmup;
+        this.window = window;
+        this.rounds = rounds;
+    }
+
+    /**
+     * Runs the workloads {@code measured} and {@code baseline} once per round. Prints the median operations per second
+     * of each workload, and the median of the per-round ratios between the two.
+     */
+    public void compare(String what, Supplier<? extends Load> measured, Supplier<? extends Load> baseline)
+            throws InterruptedException {
+        Series first = new Series(what, measured);
+        Series second = new Series(what, baseline);
+        warmUp(List.of(first, second));
+        double compiling = runRounds(List.of(first, second));
+        long failures = first.failed + second.failed;
+        failed += failures;
+        System.out.printf(
+                Locale.ROOT,
+                "%s: %,.0f against %,.0f a second, ratio %s, %d failed, JIT compiler %.0f %% busy%n",
+                what,
+                first.rates().median(),
+                second.rates().median(),
+                first.ratiosTo(second).format("%.2f"),
+                failures,
+                100 * compiling);
+    }
+
+    /**
+     * Runs each workload once per round, and prints each workload's operations per second and failures. The failures
+     * are not added to {@link #failed}, because the caller decides which failures count.
+     */
+    public void measure(List<Series> workloads) throws InterruptedException {
+        warmUp(workloads);
+        double compiling = runRounds(workloads);
+        for (Series workload : workloads) {
+            System.out.println(
+                    "  " + workload.name + ": " + workload.rates() + " a second, " + workload.failed + " failed");
+        }
+        System.out.printf(Locale.ROOT, "  the JIT compiler was busy for %.0f %% of the measurement%n", 100 * compiling);
+    }
+
+    /**
+     * Alternates between the workloads, because a workload invalidates code that was compiled for the others. Continues
+     * beyond the requested time while the JIT compiler is busy, because the compiler takes processor time from
+     * whichever workload happens to be running.
+     */
+    private void warmUp(List<Series> workloads) throws InterruptedException {
+        Duration half = warmup.dividedBy(2);
+        for (int pass = 1; pass <= MAX_WARMUP_PASSES && !half.isZero(); pass++) {
+            CompilerClock compiler = new CompilerClock();
+            for (Series workload : workloads) {
+                workload.run(half);
+            }
+            if (pass >= 2 && compiler.wasQuiet()) {
+                return;
+            }
+        }
+    }
+
+    /** Runs the rounds, and returns the share of the time during which the JIT compiler was busy. */
+    private double runRounds(List<Series> workloads) throws InterruptedException {
+        CompilerClock compiler = new CompilerClock();
+        for (int round = 0; round < rounds; round++) {
+            for (Series workload : workloads) {
+                workload.rates.add(workload.run(window));
+            }
+        }
+        return compiler.busyShare();
+    }
+
+    /** Returns the duration of one measurement. */
+    public Duration window() {
+        return window;
+    }
+
+    /** Returns the number of rounds. */
+    public int rounds() {
+        return rounds;
+    }
+
+    /** Returns turns whose warm-up lasts {@code factor} times as long. */
+    public Turns withWarmupTimes(int factor) {
+        return new Turns(warmup.multipliedBy(factor), window, rounds);
+    }
+
+    /** Returns the number of operations that have failed in {@link #compare}. */
+    public long failed() {
+        return failed;
+    }
+}

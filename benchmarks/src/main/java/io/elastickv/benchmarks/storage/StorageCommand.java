@@ -1,0 +1,125 @@
+package io.elastickv.benchmarks.storage;
+
+import io.elastickv.benchmarks.BenchmarkMain;
+import io.elastickv.benchmarks.measure.MarkdownTable;
+import io.elastickv.embedded.StorageEngine;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Prints how the cost of each storage operation changes with the number of entries. */
+@Command(
+        name = "storage",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        usageHelpAutoWidth = true,
+        description = "Prints the CPU time per item of storage operations, and the bytes per entry, for stores of "
+                + "different sizes. Each engine and size runs as one node in a new JVM.")
+public final class StorageCommand implements Callable<Integer> {
+
+    private static final int MIN_ENTRIES = 1_000;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = "--sizes",
+            split = ",",
+            paramLabel = "N",
+            defaultValue = "300000,3000000",
+            description = "The store sizes to measure, as numbers of entries. The output's Ratio column shows the"
+                    + " result for the last size divided by the result for the first size. Default:"
+                    + " ${DEFAULT-VALUE}")
+    private List<Integer> sizes = List.of();
+
+    @Option(
+            names = "--engines",
+            split = ",",
+            paramLabel = "off-heap|heap",
+            defaultValue = "off-heap,heap",
+            description = "The storage engines. Default: ${DEFAULT-VALUE}")
+    private List<StorageEngine> engines = List.of();
+
+    @Option(
+            names = "--rows",
+            split = ",",
+            paramLabel = "ROW",
+            description = "The rows to measure: put, insert, get, range, map-range, scan, map-scan, size, map-size, "
+                    + "expiry, checkpoint, split, merge, backup, restart, memory, checkpoint-size, disk. Default: all")
+    private List<StorageRow> rows = new ArrayList<>();
+
+    @Option(
+            names = "--rounds",
+            paramLabel = "N",
+            defaultValue = "5",
+            description = "The maximum number of times that each measurement runs. The output shows the lowest cost"
+                    + " that was measured. Default: ${DEFAULT-VALUE}")
+    private int rounds = 5;
+
+    @Option(
+            names = "--sample-millis",
+            paramLabel = "N",
+            defaultValue = "300",
+            description = "How long one round of a small operation, such as a get, lasts. Default: ${DEFAULT-VALUE}")
+    private int sampleMillis = 300;
+
+    @Option(names = "--no-warmup", description = "Skips the warm-up, which makes the figures unreliable.")
+    private boolean noWarmUp;
+
+    @Option(
+            names = "--data",
+            paramLabel = "DIR",
+            description = "The parent of the data directories. Default: the JVM's directory for temporary files")
+    private Path data = Path.of(System.getProperty("java.io.tmpdir"));
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        sizes.forEach(size -> BenchmarkMain.check(spec, "--sizes", size, MIN_ENTRIES, BenchmarkMain.MAX_KEYS));
+        BenchmarkMain.check(spec, "--rounds", rounds, 1, 1000);
+        BenchmarkMain.check(spec, "--sample-millis", sampleMillis, 1, 60_000);
+        Set<StorageRow> chosen = rows.isEmpty() ? EnumSet.allOf(StorageRow.class) : EnumSet.copyOf(rows);
+        List<String> titles = new ArrayList<>(List.of("Measurement", "Unit"));
+        List<List<Map<String, Double>>> figuresByEngine = new ArrayList<>();
+        for (StorageEngine engine : engines) {
+            List<Map<String, Double>> figuresBySize = new ArrayList<>();
+            for (int size : sizes) {
+                String title =
+                        String.format(Locale.ROOT, "%s, %,d", engine == StorageEngine.HEAP ? "Heap" : "Off heap", size);
+                spec.commandLine().getErr().println("measuring: " + title + " entries");
+                figuresBySize.add(StorageRun.fork(engine, size, chosen, rounds, sampleMillis, !noWarmUp, data));
+                titles.add(title);
+            }
+            if (sizes.size() > 1) {
+                titles.add("Ratio");
+            }
+            figuresByEngine.add(figuresBySize);
+        }
+        MarkdownTable table = new MarkdownTable(spec.commandLine().getOut(), 2, titles);
+        for (StorageRow row : chosen) {
+            List<String> cells = new ArrayList<>(List.of(row.title(), row.unit()));
+            figuresByEngine.forEach(figuresBySize -> cells.addAll(cells(row, figuresBySize)));
+            table.row(cells);
+        }
+        return 0;
+    }
+
+    /** Returns a row's figure for each size, followed by the ratio if there are several sizes. */
+    private static List<String> cells(StorageRow row, List<Map<String, Double>> figuresBySize) {
+        List<Double> figures = new ArrayList<>();
+        figuresBySize.forEach(byRow -> figures.add(byRow.getOrDefault(row.name(), Double.NaN)));
+        if (figures.size() > 1) {
+            figures.add(figures.get(figures.size() - 1) / figures.get(0));
+        }
+        return figures.stream().map(MarkdownTable::number).toList();
+    }
+}

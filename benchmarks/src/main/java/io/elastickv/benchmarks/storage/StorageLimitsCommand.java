@@ -1,0 +1,77 @@
+package io.elastickv.benchmarks.storage;
+
+import io.elastickv.benchmarks.BenchmarkMain;
+import io.elastickv.benchmarks.measure.MarkdownTable;
+import io.elastickv.embedded.StorageEngine;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Prints how storage behaves with large slots, large values and large deletions. */
+@Command(
+        name = "storage-limits",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        usageHelpAutoWidth = true,
+        description = "Measures storage with large slots, large values and large deletions. Each scenario runs as "
+                + "one node in a new JVM.")
+public final class StorageLimitsCommand implements Callable<Integer> {
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Option(
+            names = "--scenarios",
+            split = ",",
+            paramLabel = "NAME",
+            defaultValue = "large-slot,large-values,slot-merge,delete",
+            description = "The scenarios to run. Default: ${DEFAULT-VALUE}")
+    private List<StorageLimitsRun.Scenario> scenarios = List.of();
+
+    @Option(
+            names = "--storage",
+            paramLabel = "off-heap|heap",
+            defaultValue = "off-heap",
+            description = "Where values are kept. Default: ${DEFAULT-VALUE}")
+    private StorageEngine storage = StorageEngine.OFF_HEAP;
+
+    @Option(
+            names = "--percent",
+            paramLabel = "N",
+            defaultValue = "100",
+            description = "Scales the amount of data and the length of each sample. Default: ${DEFAULT-VALUE}")
+    private int percent = 100;
+
+    @Option(
+            names = "--settle",
+            paramLabel = "S",
+            defaultValue = "40",
+            description = "How many seconds to wait before measuring, so that the node can release memory and disk"
+                    + " space. The 'delete' scenario waits this long after deleting all entries. The"
+                    + " 'large-values' scenario waits a quarter of this time after writing its values. Default:"
+                    + " ${DEFAULT-VALUE}")
+    private int settleSeconds = 40;
+
+    @Option(
+            names = "--data",
+            paramLabel = "DIR",
+            description = "The parent of the data directories. Default: the JVM's directory for temporary files")
+    private Path data = Path.of(System.getProperty("java.io.tmpdir"));
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        BenchmarkMain.check(spec, "--percent", percent, 1, 1000);
+        BenchmarkMain.check(spec, "--settle", settleSeconds, 0, 3600);
+        MarkdownTable table = new MarkdownTable(spec.commandLine().getOut(), 1, List.of("Measurement", "Result"));
+        for (StorageLimitsRun.Scenario scenario : scenarios) {
+            StorageLimitsRun.fork(scenario, storage, percent, settleSeconds, data)
+                    .forEach((title, figure) -> table.row(List.of(title, MarkdownTable.number(figure))));
+        }
+        return 0;
+    }
+}

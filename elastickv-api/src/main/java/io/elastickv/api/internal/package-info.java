@@ -1,5 +1,0 @@
-/** Code that several Elastickv modules share. This package is not part of the API and may change in any release. */
-@NullMarked
-package io.elastickv.api.internal;
-
-import org.jspecify.annotations.NullMarked;

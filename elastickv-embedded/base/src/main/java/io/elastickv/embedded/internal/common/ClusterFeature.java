@@ -1,0 +1,128 @@
+package io.elastickv.embedded.internal.common;
+
+import io.elastickv.embedded.internal.shared.HiddenKeys;
+
+/**
+ * The features that a node may use only when all nodes understand them, each with the cluster version that introduced
+ * the feature. Code that sends a new command, query or format adds a constant here, and asks for that constant instead
+ * of comparing version numbers. The version of a released feature must never change.
+ */
+public enum ClusterFeature {
+    /** The commands and queries on one slot that maps, watches, locks and transactions send. */
+    SERVICE_COMMANDS(2),
+
+    /** Locks, semaphores and their fencing tokens. */
+    LOCKS(2),
+
+    /** Transactions that lock keys and span slots. */
+    TRANSACTIONS(2),
+
+    /** Increments that are part of a batch, or that set the expiry of a new key. */
+    INCREMENT_OR_CREATE(2),
+
+    /** Exports in which the shards select the keys by prefix. */
+    EXPORT_BY_PREFIX(2),
+
+    /** Merges of shards, in which a slot may take several log entries. */
+    MERGES(2),
+
+    /** Log entries that limit and expire client sessions. */
+    SESSION_LIMITS(2),
+
+    /** The log entry that records a loss of acknowledged writes. */
+    LOSS_MARKERS(2),
+
+    /** Idle Raft groups that send no heartbeats. */
+    QUIESCENCE(2),
+
+    /** The {@linkplain HiddenKeys hidden key spaces}. */
+    HIDDEN_KEYS(3),
+
+    /** Sets, sorted sets and the Redis collection types. */
+    COLLECTIONS(3),
+
+    /** Queries and deletions of key ranges within a slot. */
+    RANGES(3),
+
+    /** Work queues. */
+    QUEUES(3),
+
+    /** Topics, Redis channels and keyspace notifications. */
+    MESSAGES(3),
+
+    /** Queries that wait for a key to change. */
+    KEY_WAITS(3),
+
+    /** The lists of named objects and locks, and the forced release of a lock. */
+    INVENTORY(3),
+
+    /** Sessions that renew many locks together. */
+    LOCK_SESSIONS(3),
+
+    /** Keys that are removed when their session ends. */
+    EPHEMERAL_KEYS(3),
+
+    /** Locks whose holder publishes a value that other nodes can observe. */
+    ELECTIONS(3),
+
+    /** Registered transaction functions that run on the leader. */
+    TRANSACTION_FUNCTIONS(3),
+
+    /** Function calls with an ID, which makes a repetition safe. */
+    CALL_IDS(3),
+
+    /** Queries that read and validate all of a transaction's keys in a shard. */
+    SHARD_READS(3),
+
+    /** Commits with one command per shard, and the heartbeats of their coordinators. */
+    SHARD_COMMITS(3),
+
+    /** Conflicting requests that wait at the leader instead of being retried. */
+    WAIT_QUEUES(3),
+
+    /** Transactions that shorten their writes before sending them. */
+    COMPACT_WRITES(3),
+
+    /** Watches that are registered for a block of slots, and that can deliver previous values. */
+    BLOCK_WATCHES(3),
+
+    /** Log entries that limit the memory of the change history. */
+    HISTORY_LIMITS(3),
+
+    /** Merges that copy the slots before the ownership changes. */
+    BACKGROUND_COPIES(3),
+
+    /** Removals of a replica that state how many voters must remain. */
+    GUARDED_REMOVALS(3),
+
+    /** The eviction of keys from full nodes. */
+    EVICTION(4),
+
+    /** Deduplication, size limits, rejection reasons and access by message ID in queues. */
+    EXTENDED_QUEUES(4),
+
+    /** Conditional score updates, descending score ranges, and pops that the leader checks. */
+    EXTENDED_SETS(4),
+
+    /** The Redis HyperLogLog commands. */
+    HYPERLOGLOG(4),
+
+    /** Counts that the leader returns together with the reply to a Redis command. */
+    REPLY_COUNTS(4);
+
+    private final int version;
+
+    ClusterFeature(int version) {
+        this.version = version;
+    }
+
+    /** Returns the cluster version that introduced this feature. */
+    public int version() {
+        return version;
+    }
+
+    /** Returns whether the given cluster version includes this feature. */
+    public boolean isIn(int clusterVersion) {
+        return clusterVersion >= version;
+    }
+}

@@ -1,0 +1,54 @@
+package io.elastickv.embedded.internal.common;
+
+import java.util.List;
+
+/**
+ * This node's view of the active cluster version. The cluster version determines which commands, records and messages
+ * the nodes may use. Thread-safe.
+ *
+ * <p>During a rolling upgrade, the active version is the version that the oldest node supports. Once all nodes support
+ * a newer version, the catalog (the cluster's replicated metadata) raises the active version. The active version is
+ * never lowered (ADR 0018).
+ */
+public final class ClusterVersion {
+    /** The cluster version of the first release, commit 4d3ea7a. */
+    public static final int FIRST = 1;
+
+    /** The cluster version of the second release, commit 385b628a. */
+    public static final int SECOND = 2;
+
+    /** The cluster version of the third release, commit d1ad5c86. */
+    public static final int THIRD = 3;
+
+    /** The cluster version of the commands and formats that were added after the third release. */
+    public static final int FOURTH = 4;
+
+    /** The name of the release that introduced each cluster version, starting with {@link #FIRST}. */
+    private static final List<String> RELEASES =
+            List.of("the first release", "0.1", "the third release", "the fourth release");
+
+    /** The newest cluster version that this library supports. */
+    public static final int CURRENT = RELEASES.size();
+
+    private volatile int version = FIRST;
+
+    /** Returns the name of a cluster version for use in messages. */
+    public static String describe(int version) {
+        String number = "cluster version " + version;
+        return version < FIRST || version > CURRENT ? number : RELEASES.get(version - FIRST) + " (" + number + ")";
+    }
+
+    public int active() {
+        return version;
+    }
+
+    /** Returns whether all members support the feature. */
+    public boolean isActive(ClusterFeature feature) {
+        return feature.isIn(version);
+    }
+
+    /** Records the version that the catalog reports. A lower version than the active one is ignored. */
+    public synchronized void raise(int reported) {
+        version = Math.max(version, reported);
+    }
+}

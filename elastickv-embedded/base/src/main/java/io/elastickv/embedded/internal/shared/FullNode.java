@@ -1,0 +1,45 @@
+package io.elastickv.embedded.internal.shared;
+
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.Transaction;
+import java.time.Duration;
+import java.util.List;
+
+/** Defines how a full node refuses a write, and how a transaction asks for the node's memory reserve (ADR 0072). */
+public final class FullNode {
+    /** A refusal reaches the caller of a function only as a message. All releases use this text in the message. */
+    private static final String ADVICE = " is full; delete keys, give the nodes more memory, or add nodes";
+
+    private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
+
+    /** A transaction that supports {@link FullNode#allowReserve}. */
+    public interface ReserveUser {
+        void allowReserve();
+    }
+
+    private FullNode() {}
+
+    /** Returns the exception for a write that would add data to a shard with replicas on the given full nodes. */
+    public static OverloadedException refusal(int shard, List<String> nodes) {
+        return new OverloadedException(
+                "shard " + shard + ": the memory of " + nodes + ADVICE
+                        + " (the log of a full node names the limit that it has reached)",
+                RETRY_AFTER);
+    }
+
+    /** Returns whether a failure says that a write was refused because the memory of a node is full. */
+    public static boolean isRefusal(Throwable failure) {
+        return failure instanceof OverloadedException
+                && String.valueOf(failure.getMessage()).contains(ADVICE);
+    }
+
+    /**
+     * Lets a transaction add data to a full node until the node has used up its reserve. A transaction that consumes a
+     * job and records a note about the job needs the reserve, because refusing the note would stop the consumer.
+     */
+    public static void allowReserve(Transaction transaction) {
+        if (transaction instanceof ReserveUser user) {
+            user.allowReserve();
+        }
+    }
+}

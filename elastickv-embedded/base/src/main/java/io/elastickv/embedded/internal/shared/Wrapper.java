@@ -1,0 +1,21 @@
+package io.elastickv.embedded.internal.shared;
+
+/**
+ * An API object that forwards its calls to another API object, for example to measure the calls. A transaction accepts
+ * only the original maps and key ranges that a node has created. If the transaction is given a wrapper, the transaction
+ * uses this interface to get the original object.
+ */
+public interface Wrapper {
+
+    /** Returns the object to which this wrapper forwards. */
+    Object wrapped();
+
+    /**
+     * Removes all layers of wrappers from an object and returns the original object. Each wrapper must implement the
+     * same API interface as the object that it wraps.
+     */
+    @SuppressWarnings("unchecked")
+    static <T> T unwrap(T object) {
+        return object instanceof Wrapper wrapper ? unwrap((T) wrapper.wrapped()) : object;
+    }
+}

@@ -1,0 +1,577 @@
+package io.elastickv.embedded.internal.transport;
+
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.HostNames;
+import io.elastickv.embedded.internal.common.OncePerInterval;
+import io.elastickv.embedded.internal.handshake.Announcement;
+import io.elastickv.embedded.internal.handshake.Handshakes;
+import io.elastickv.embedded.internal.transport.frame.FrameReceiver;
+import io.elastickv.embedded.internal.transport.frame.Frames;
+import io.elastickv.embedded.internal.transport.rpc.EncodedMessage;
+import io.elastickv.embedded.internal.transport.rpc.NodeRpc;
+import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
+import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
+import io.elastickv.embedded.internal.transport.wire.Wire;
+import io.elastickv.embedded.internal.transport.wire.WireLoop;
+import io.elastickv.embedded.internal.transport.wire.Wires;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+import org.jgroups.JChannel;
+import org.jgroups.PhysicalAddress;
+import org.jgroups.stack.IpAddress;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The network endpoint of one node. The channel carries Raft messages and RPCs between nodes, packed into batches
+ * called frames.
+ *
+ * <p>The channel uses two connections to each peer. Small messages use the <em>fast connection</em>, which an event
+ * loop reads and writes directly (see {@link Wire}). Large messages use the <em>bulk connection</em>, which JGroups
+ * manages. While there is no fast connection, the bulk connection carries the small messages too.
+ *
+ * <p>JGroups provides the TCP transport and a view, which is a list of the connected processes. The view does not
+ * define the cluster's membership. The membership is stored in the catalog, the cluster's replicated metadata.
+ *
+ * <p>Two nodes can exchange messages without being in the same JGroups view. A peer therefore counts as reachable as
+ * soon as a connection to its process works.
+ *
+ * <p>The channel's own messages bypass JGroups' protocol stack. Raft tolerates lost messages and so does not need
+ * JGroups' sequence numbers and retransmission. The small messages that are queued for one peer are sent together in
+ * one frame, even if they belong to different Raft groups (docs/adr/0010).
+ *
+ * <p>Thread-safe. No method blocks except {@link #start} and {@link #close}.
+ */
+public final class ClusterChannel implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(ClusterChannel.class);
+    private static final long CLOSE_DRAIN_NANOS = 200_000_000L;
+
+    static {
+        JGroupsLog.install();
+    }
+
+    private final ChannelConfig config;
+    private final byte[] nameBytes;
+    private final int headerBytes;
+    private final long origin = System.nanoTime() - 1_000_000_000L;
+    private final TransportThreads threads;
+    private final TransportStats stats = new TransportStats();
+    private final NodeTcp tcp;
+    private final Context context = new Context();
+    private final LinkTable links = new LinkTable(context);
+    private final Wires wires;
+    private final LinkMonitor monitor;
+    private final NodeRpc rpc = new NodeRpc(this);
+    private final SendScopes sends = new SendScopes();
+    private final FrameReceiver receiver;
+    private final ViewTracker views;
+    private final SeedLinks seedLinks;
+    private final DiscoveredLinks discovered;
+    private final Handshakes handshakes;
+    private final Object lifecycle = new Object();
+    private final OncePerInterval callbackWarnings = new OncePerInterval(Duration.ofSeconds(10));
+
+    private volatile byte[] header;
+    private volatile boolean started;
+    private volatile boolean closed;
+    private @Nullable JChannel channel;
+
+    /** Creates a channel, which opens no socket until {@link #start} is called. */
+    public ClusterChannel(ChannelConfig config, ChannelListener listener) {
+        this(config, listener, HostNames::lookUp, SeedLinks.RESOLVE_INTERVAL_NANOS);
+    }
+
+    ClusterChannel(
+            ChannelConfig config, ChannelListener listener, SeedLinks.Resolver resolver, long resolveIntervalNanos) {
+        this.seedLinks = new SeedLinks(context, links, resolver, resolveIntervalNanos);
+        this.config = config;
+        this.nameBytes = Frames.nameBytes(config.nodeName());
+        this.headerBytes = Frames.headerBytes(nameBytes.length);
+        this.header = Frames.encodeHeader(
+                new byte[Frames.CLUSTER_ID_BYTES], nameBytes, config.incarnation(), config.storageless());
+        this.threads = new TransportThreads(config.nodeName());
+        ChannelConfig.Timeouts timeouts = config.timeouts();
+        this.wires = new Wires(context, links);
+        this.monitor = new LinkMonitor(
+                context,
+                links,
+                listener,
+                wires,
+                timeouts.pingIntervalMillis() * 1_000_000L,
+                timeouts.unreachableAfterMillis() * 1_000_000L);
+        this.views = new ViewTracker(context, links, listener);
+        this.receiver = new FrameReceiver(config, listener, context, links, wires, monitor, rpc, sends);
+        this.handshakes = new Handshakes(this::announcement, config.tls(), timeouts.connectTimeoutMillis());
+        this.tcp = new NodeTcp(receiver, handshakes);
+        this.discovered = new DiscoveredLinks(context, links, seedLinks, resolver, config.discovery());
+    }
+
+    private Announcement announcement() {
+        IpAddress own = (IpAddress) tcp.localPhysicalAddress();
+        return new Announcement(
+                ClusterVersion.CURRENT,
+                config.version().active(),
+                Announcement.Encryption.of(config.tls()),
+                config.nodeName(),
+                config.address().host(),
+                new InetSocketAddress(own.getIpAddress(), own.getPort()));
+    }
+
+    /**
+     * Starts listening, contacts the seeds and installs the first JGroups view, which may contain only this node.
+     *
+     * @throws TransportException if the address cannot be used
+     */
+    public void start() throws TransportException {
+        synchronized (lifecycle) {
+            if (started || closed) {
+                throw new IllegalStateException("the channel of " + config.nodeName() + " was started before");
+            }
+            started = true;
+            List<PhysicalAddress> seeds = seedLinks.resolve(config.seeds());
+            JChannel created = null;
+            try {
+
+                created = ChannelStack.create(config, tcp, seeds, links::refuses, views::isComplete, threads);
+                created.setReceiver(views);
+                channel = created;
+                // This starts listening, so frames may arrive before connect() returns.
+                created.connect(config.clusterName());
+            } catch (Exception e) {
+                closed = true;
+                links.close();
+                if (created != null) {
+                    created.close();
+                }
+                stopLinks();
+                throw TransportException.ofStart(config, e);
+            }
+            monitor.start();
+            config.linkFilter().nodeStarted(config.nodeName(), localAddress());
+            seedLinks.connect(created, seeds);
+            discovered.start();
+            log.debug(
+                    "{}: listens on {} with {} seeds, incarnation {}",
+                    nodeName(),
+                    localAddress(),
+                    config.seeds().size(),
+                    config.incarnation());
+        }
+    }
+
+    /** Returns the address at which this node can be reached: the configured host with the actual port. */
+    public PeerAddress localAddress() {
+        PhysicalAddress physical = tcp.localPhysicalAddress();
+        int port = physical instanceof IpAddress ip
+                ? ip.getPort()
+                : config.address().port();
+        return new PeerAddress(config.address().host(), port);
+    }
+
+    /**
+     * Sets the cluster id. After this call, messages from nodes of other clusters are dropped.
+     *
+     * <p>A node that is still forming a cluster uses an id of all zeros. If either the sender or the receiver has the
+     * all-zero id, the message is accepted without comparing the ids.
+     */
+    public void setClusterId(byte[] id) {
+        if (id.length != Frames.CLUSTER_ID_BYTES) {
+            throw new IllegalArgumentException(
+                    "a cluster id has " + Frames.CLUSTER_ID_BYTES + " bytes, not " + id.length);
+        }
+        receiver.setClusterId(id);
+        header = Frames.encodeHeader(id, nameBytes, config.incarnation(), config.storageless());
+    }
+
+    /**
+     * Queues a Raft group's message for a peer. The message is sent on this thread's next {@link #flush} at the latest.
+     * The message must be immutable, because a large message is encoded only when it is sent.
+     *
+     * <p>The message is dropped, and counted as dropped, in three cases: the peer is unknown, the peer is not
+     * connected, or the peer's send queue is full.
+     *
+     * @throws IllegalArgumentException if the message exceeds the channel's size limit
+     */
+    public void sendGroup(String peer, int groupId, EncodedMessage message) {
+        enqueue(peer, groupId, message, false);
+    }
+
+    /**
+     * Queues a message like {@link #sendGroup}, but always uses the peer's queue for large messages, even for a small
+     * message. The message therefore cannot overtake the large messages that were queued before it.
+     *
+     * @return false if the message was dropped
+     */
+    public boolean sendGroupBulk(String peer, int groupId, EncodedMessage message) {
+        return enqueue(peer, groupId, message, true);
+    }
+
+    private boolean enqueue(String peer, int groupId, EncodedMessage message, boolean bulk) {
+        Link link = links.named(peer);
+        if (link == null || !link.isIdentified() || !link.isOpen()) {
+            stats.messagesDropped.increment();
+            return false;
+        }
+        if (message.size() > config.maxMessageBytes()) {
+            throw new IllegalArgumentException("a message of group " + groupId + " has " + message.size()
+                    + " bytes; the channel takes at most " + config.maxMessageBytes());
+        }
+        if (link.outbox.addGroup(groupId, message, bulk)) {
+            sends.later(link);
+            return true;
+        }
+        stats.messagesDropped.increment();
+        link.signal();
+        return false;
+    }
+
+    /** Sends the messages that this thread has queued. An event loop calls this method at the end of each iteration. */
+    public void flush() {
+        sends.flush();
+    }
+
+    /**
+     * Turns on batching for the calling thread. The thread's RPC requests and replies then wait until the thread calls
+     * {@link #flush}, and are sent together.
+     *
+     * <p>Batching is intended for event loops, which flush at the end of each iteration. The channel's own threads
+     * flush after they have handled each received frame (batch of messages).
+     */
+    public void batchSendsOfThisThread() {
+        sends.batch();
+    }
+
+    /**
+     * Creates the object through which an event loop reads and writes the connections for small messages. The caller
+     * must call {@link WireLoop#runBy} once the loop exists.
+     */
+    public WireLoop addLoop() {
+        return new WireLoop(receiver, wires);
+    }
+
+    public NodeRpc rpc() {
+        return rpc;
+    }
+
+    /**
+     * Returns whether a frame has arrived from the peer within the failure detector's timeout. For the local node,
+     * returns true until the channel is closed.
+     */
+    public boolean isConnected(String peer) {
+        Link link = links.named(peer);
+        return peer.equals(config.nodeName()) ? !closed : link != null && link.reachable;
+    }
+
+    /** Returns the names in the current JGroups view, including this node and storage-less members. */
+    public Set<String> view() {
+        return views.names();
+    }
+
+    /** Returns whether the peer has reported that it stores no data. Returns false for an unknown peer. */
+    public boolean isStorageless(String peer) {
+        Link link = links.named(peer);
+        return link != null && link.storageless;
+    }
+
+    /** Returns the address of a peer, or null if the peer is unknown. */
+    public @Nullable PeerAddress addressOf(String peer) {
+        if (peer.equals(config.nodeName())) {
+            return localAddress();
+        }
+        Link link = links.named(peer);
+        return link == null ? null : link.peerAddress;
+    }
+
+    /**
+     * Returns the incarnation that a peer last reported, or {@link Long#MIN_VALUE} if it has reported none. The
+     * incarnation is a number that increases with every start of the peer.
+     */
+    public long incarnationOf(String peer) {
+        Link link = links.named(peer);
+        return link == null ? Long.MIN_VALUE : link.incarnation;
+    }
+
+    /** Returns the last measured round-trip time to a peer in nanoseconds, or -1 if none was measured. */
+    public long roundTripNanos(String peer) {
+        Link link = links.named(peer);
+        return link == null ? -1 : link.roundTripNanos;
+    }
+
+    /**
+     * Sets the address of a node, for example an address from the cluster's metadata. As soon as the host name is
+     * resolved, the channel connects to the node and pings the node.
+     */
+    public void learnPeer(String name, PeerAddress address) {
+
+        seedLinks.learn(name, address);
+    }
+
+    /**
+     * Stops maintaining a connection to a node that was passed to {@link #learnPeer}, for example after the node was
+     * removed from the catalog.
+     */
+    public void forgetPeer(String name) {
+        seedLinks.forget(name);
+        Link link = links.named(name);
+        if (link != null) {
+            link.learned = false;
+        }
+    }
+
+    /** Returns the current result of the discovery. */
+    public Discovered discovered() {
+        return discovered.current();
+    }
+
+    /** Returns descriptions of the connections that either side has recently refused, with the reasons. */
+    public List<String> refusals() {
+        return handshakes.refusals();
+    }
+
+    public TransportStats.Snapshot stats() {
+        return stats.snapshot();
+    }
+
+    /** Returns the total nanoseconds during which the network was the bottleneck since this channel started. */
+    public long saturatedNanos() {
+        return monitor.saturatedNanos();
+    }
+
+    /** Returns the number of bytes that are queued for a peer. */
+    public long outboxBytes(String peer) {
+        Link link = links.named(peer);
+        return link == null ? 0 : link.outbox.waitingBytes();
+    }
+
+    /** Returns the JGroups channel, or null before the start. */
+    public @Nullable JChannel jgroups() {
+        return channel;
+    }
+
+    public NodeTcp transport() {
+        return tcp;
+    }
+
+    /** Notifies the peers of the shutdown, leaves the JGroups view, and fails all pending RPCs. Idempotent. */
+    @Override
+    public void close() {
+        synchronized (lifecycle) {
+            if (closed) {
+                return;
+            }
+            if (!started) {
+                closed = true;
+                return;
+            }
+
+            seedLinks.stop();
+            discovered.stop();
+            sayGoodbye();
+            closed = true;
+            JChannel main = channel;
+            if (main != null) {
+                main.close();
+            }
+            links.close();
+            stopLinks();
+            try {
+                monitor.stop();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+            for (Link link : links.all()) {
+                link.failAll();
+            }
+            log.debug("{}: closed its channel", nodeName());
+        }
+    }
+
+    private void sayGoodbye() {
+        for (Link link : links.all()) {
+            if (!link.self && link.reachable) {
+                link.outbox.addGoodbye();
+                link.signal();
+            }
+        }
+        long until = nanos() + CLOSE_DRAIN_NANOS;
+        for (Link link : links.all()) {
+            while (link.reachable && !link.isDrained() && nanos() < until) {
+                LockSupport.parkNanos(500_000);
+            }
+        }
+    }
+
+    private void stopLinks() {
+        handshakes.close();
+        for (Link link : links.all()) {
+            link.stop();
+        }
+        for (Link link : links.all()) {
+            try {
+                link.join(2_000);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    // The following methods are used by NodeRpc.
+
+    public ChannelConfig config() {
+        return config;
+    }
+
+    public String nodeName() {
+        return config.nodeName();
+    }
+
+    public TransportStats counters() {
+        return stats;
+    }
+
+    public LinkMonitor monitor() {
+        return monitor;
+    }
+
+    public long nanos() {
+        return System.nanoTime() - origin;
+    }
+
+    public boolean isClosed() {
+        return closed;
+    }
+
+    public @Nullable Link linkTo(String peer) {
+        Link link = links.named(peer);
+        if (link == null && peer.equals(config.nodeName()) && tcp.localPhysicalAddress() instanceof IpAddress own) {
+            return closed ? null : links.to(own);
+        }
+        return closed || link == null || !link.isIdentified() ? null : link;
+    }
+
+    public @Nullable Link linkTo(PeerAddress address) {
+        IpAddress ip = closed ? null : seedLinks.find(address);
+        return ip == null ? null : links.to(ip);
+    }
+
+    /**
+     * Triggers the sending of the messages that are queued for a peer. If this thread batches its sends, the sending is
+     * deferred to the thread's next flush.
+     */
+    public void send(Link link) {
+        sends.send(link);
+    }
+
+    public void finishLater(RpcCallback callback, RpcFailure failure) {
+        if (closed || !started) {
+            finish(callback, failure);
+        } else {
+            monitor.execute(() -> finish(callback, failure));
+        }
+    }
+
+    public void finish(RpcCallback callback, RpcFailure failure) {
+        try {
+            callback.failure(failure);
+        } catch (RuntimeException | Error e) {
+            callbackFailed(e);
+        }
+    }
+
+    public void callbackFailed(Throwable e) {
+        stats.callbackFailures.increment();
+        if (callbackWarnings.tryAcquire(nanos())) {
+            log.warn("{}: a transport callback threw an exception; the transport continues", nodeName(), e);
+        }
+    }
+
+    public int pendingCalls() {
+        int sum = 0;
+        for (Link link : links.all()) {
+            sum += link.pending.size();
+        }
+        return sum;
+    }
+
+    private final class Context implements LinkContext {
+        @Override
+        public String nodeName() {
+            return config.nodeName();
+        }
+
+        @Override
+        public NodeTcp tcp() {
+            return tcp;
+        }
+
+        @Override
+        public byte[] header() {
+            return header;
+        }
+
+        @Override
+        public int headerBytes() {
+            return headerBytes;
+        }
+
+        @Override
+        public int maxOutboxBytes() {
+            return config.maxOutboxBytesPerPeer() + Frames.MAX_ITEM_HEADER_BYTES;
+        }
+
+        @Override
+        public int maxItemBytes() {
+            return config.maxMessageBytes() + Frames.MAX_ITEM_HEADER_BYTES;
+        }
+
+        @Override
+        public long reconnectDelayNanos() {
+            return config.timeouts().reconnectDelayMillis() * 1_000_000L;
+        }
+
+        @Override
+        public long nanos() {
+            return ClusterChannel.this.nanos();
+        }
+
+        @Override
+        public TransportStats stats() {
+            return stats;
+        }
+
+        @Override
+        public boolean mayReach(Link link) {
+            LinkFilter filter = config.linkFilter();
+            return filter == LinkFilter.OPEN || link.self || filter.allows(localAddress(), link.peerAddress);
+        }
+
+        @Override
+        public boolean mayHear(Link link) {
+            return config.linkFilter().allows(link.peerAddress, localAddress());
+        }
+
+        @Override
+        public void callbackFailed(Throwable e) {
+            ClusterChannel.this.callbackFailed(e);
+        }
+
+        @Override
+        public void wakeMonitor() {
+            monitor.wake();
+        }
+
+        @Override
+        public void finish(RpcCallback callback, RpcFailure failure) {
+            ClusterChannel.this.finish(callback, failure);
+        }
+
+        @Override
+        public Thread thread(String role, Runnable body) {
+            return threads.thread(role, body);
+        }
+    }
+}

@@ -1,0 +1,152 @@
+package io.elastickv.embedded.internal.placement.plan;
+
+import io.elastickv.embedded.internal.placement.plan.model.Descriptions;
+import io.elastickv.embedded.internal.placement.plan.model.Operation;
+import io.elastickv.embedded.internal.placement.plan.model.Rule;
+import io.elastickv.embedded.internal.placement.plan.model.RunningOperation;
+
+/**
+ * Empties draining nodes without causing requests to fail. A drain has three stages:
+ *
+ * <ol>
+ *   <li>The draining node hands the leadership of all its shards to other nodes. Leadership transfers are cheap, and
+ *       they route the clients' requests away from the draining node.
+ *   <li>The node's replicas move to other nodes. A replica moves only while its shard has a quorum.
+ *   <li>The node is removed from the cluster and may shut down.
+ * </ol>
+ *
+ * <p>If no other replica can lead a shard, the draining node keeps the leadership until its replica of that shard is
+ * moved.
+ */
+final class DrainRule {
+
+    private static final Rule RULE = Rule.DRAIN;
+
+    private final PlanningPass planning;
+    private final NodeTable nodes;
+    private final ShardTable shards;
+    private final Targets targets;
+
+    DrainRule(PlanningPass planning, Targets targets) {
+        this.planning = planning;
+        this.nodes = planning.nodes;
+        this.shards = planning.shards;
+        this.targets = targets;
+    }
+
+    void apply() {
+        for (int n = 0; n < nodes.size; n++) {
+            if (nodes.isDraining(n)) {
+                drain(n);
+            }
+        }
+    }
+
+    private void drain(int node) {
+        if (shards.countOn(node) == 0) {
+            release(node);
+        } else if (nodes.isUp(node)) {
+            int leading = transferLeaderships(node);
+            if (leading > 0) {
+                planning.recordNotDone(
+                        RULE,
+                        "node " + nodes.name(node),
+                        "the draining node's replicas will move only after other nodes have taken over as"
+                                + " leaders; the node still leads " + leading + " shards that must be handed over");
+            } else {
+                moveReplicas(node);
+            }
+        } else if (!nodes.isLost(node)) {
+            planning.recordNotDone(
+                    RULE, "node " + nodes.name(node), "the node is draining, but does not answer at the moment");
+        }
+    }
+
+    /**
+     * Plans as many leadership transfers away from the draining node as possible. Returns the number of transfers that
+     * remain to be done, including the transfers just planned. A shard is not counted if no other replica could lead
+     * it, or if an operation on it has failed recently.
+     */
+    private int transferLeaderships(int node) {
+        int left = 0;
+        for (int i = 0; i < shards.countOn(node); i++) {
+            int shard = shards.on(node, i);
+            if (shards.leader[shard] != node) {
+                continue;
+            }
+            int to = chooseNextLeader(shard, node);
+            if (to == NodeTable.UNKNOWN) {
+                continue;
+            }
+            if (!planning.isFree(shard) && !shards.busy[shard]) {
+                // An operation on this shard failed recently, so skip the shard instead of delaying the other shards.
+                continue;
+            }
+            left++;
+            if (planning.isFree(shard) && planning.roomFor(RULE, shard)) {
+                planning.transfer(
+                        RULE,
+                        shard,
+                        to,
+                        nodes.name(node) + " is draining, and " + nodes.name(to)
+                                + " is the least loaded node that can lead the shard");
+            }
+        }
+        return left;
+    }
+
+    private int chooseNextLeader(int shard, int node) {
+        int best = NodeTable.UNKNOWN;
+        for (int i = 0; i < shards.replicaCount(shard); i++) {
+            int other = shards.node(shard, i);
+            if (other != node
+                    && planning.couldLead(shard, i)
+                    && (best == NodeTable.UNKNOWN || weight(other) < weight(best))) {
+                best = other;
+            }
+        }
+        return best;
+    }
+
+    private double weight(int node) {
+        return planning.loaded ? nodes.load[node] : nodes.leaders[node];
+    }
+
+    private void moveReplicas(int node) {
+        for (int i = 0; i < shards.countOn(node); i++) {
+            int shard = shards.on(node, i);
+            if (!planning.isFree(shard)) {
+                continue;
+            }
+            if (planning.healthyVoters(shard) < PlanningPass.majority(planning.voters(shard))) {
+                planning.recordNotDone(RULE, shard, "the shard has no quorum, so its replica cannot be moved");
+                continue;
+            }
+            String refusal = targets.choose(shard, node);
+            if (refusal != null) {
+                planning.recordNotDone(RULE, shard, refusal);
+                continue;
+            }
+            String to = nodes.name(targets.chosen());
+            planning.add(
+                    RULE,
+                    new Operation.MoveReplica(
+                            shards.state(shard).id(), shards.state(shard).epoch(), nodes.name(node), to),
+                    nodes.name(node) + " is draining and has " + (int) nodes.replicas[node] + " replicas left; " + to
+                            + " has the most room and fetches "
+                            + Descriptions.bytes(shards.state(shard).sizeBytes()));
+        }
+    }
+
+    private void release(int node) {
+        String name = nodes.name(node);
+        for (RunningOperation running : planning.running) {
+            if (running.operation().concerns(name)) {
+                return;
+            }
+        }
+        if (planning.budgets.refusesOperation() == null) {
+            planning.add(RULE, new Operation.ReleaseNode(name), name + " is draining and has no replica left");
+        }
+    }
+}

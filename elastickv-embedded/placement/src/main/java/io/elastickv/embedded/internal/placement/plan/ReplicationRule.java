@@ -1,0 +1,245 @@
+package io.elastickv.embedded.internal.placement.plan;
+
+import io.elastickv.embedded.internal.placement.plan.model.Descriptions;
+import io.elastickv.embedded.internal.placement.plan.model.Operation;
+import io.elastickv.embedded.internal.placement.plan.model.Rule;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Keeps every shard at the replication factor. The rule replaces replicas on lost nodes, adds missing replicas and
+ * removes surplus replicas. The rule also promotes or removes learners that an earlier operation left behind.
+ *
+ * <p>Restarting a node moves no data, because the replicas on a node that is down are replaced only after a grace
+ * period. When a replica is replaced, the new replica becomes a voter before the old replica is removed. The shards
+ * that are closest to losing their quorum are repaired first.
+ */
+final class ReplicationRule {
+
+    private static final Rule RULE = Rule.REPLICATION;
+
+    private final PlanningPass planning;
+    private final NodeTable nodes;
+    private final ShardTable shards;
+    private final Targets targets;
+    private final int factor;
+
+    ReplicationRule(PlanningPass planning, Targets targets) {
+        this.planning = planning;
+        this.nodes = planning.nodes;
+        this.shards = planning.shards;
+        this.targets = targets;
+        this.factor = planning.settings.replicationFactor();
+    }
+
+    private record Case(int shard, int spare) {}
+
+    void apply() {
+        List<Case> cases = new ArrayList<>();
+        for (int s = 0; s < shards.size; s++) {
+            if (!isCorrectlyReplicated(s) && planning.isFree(s)) {
+                cases.add(new Case(s, planning.healthyVoters(s) - PlanningPass.majority(planning.voters(s))));
+            }
+        }
+        cases.sort(Comparator.comparingInt(Case::spare).thenComparingInt(Case::shard));
+        for (Case one : cases) {
+            if (one.spare < 0) {
+                planning.recordNotDone(
+                        RULE,
+                        one.shard,
+                        "the shard has no quorum and cannot be repaired until its nodes return; restart those nodes");
+            } else {
+                repair(one.shard);
+            }
+        }
+    }
+
+    private boolean isCorrectlyReplicated(int shard) {
+        int count = shards.replicaCount(shard);
+        if (count != factor) {
+            return false;
+        }
+        for (int i = 0; i < count; i++) {
+            if (!shards.replica(shard, i).voter() || nodes.isLost(shards.node(shard, i))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void repair(int shard) {
+        int present = 0;
+        int lost = -1;
+        int learner = -1;
+        for (int i = 0; i < shards.replicaCount(shard); i++) {
+            if (!shards.replica(shard, i).voter()) {
+                learner = i;
+            } else if (nodes.isLost(shards.node(shard, i))) {
+                lost = i;
+            } else {
+                present++;
+            }
+        }
+        if (learner >= 0) {
+            settle(shard, learner, present < factor);
+        } else if (lost >= 0 && present < factor) {
+            replace(shard, lost, present);
+        } else if (lost >= 0) {
+            remove(
+                    shard,
+                    lost,
+                    "node " + nameOf(shard, lost) + " is lost, and " + present + " of " + factor
+                            + " replicas exist on other nodes");
+        } else if (present < factor) {
+            addTo(shard, present);
+        } else {
+            removeOneOf(shard, present);
+        }
+    }
+
+    /**
+     * Promotes or removes a learner. The shard has no running operation, so an earlier operation must have left the
+     * learner behind.
+     */
+    private void settle(int shard, int learner, boolean needed) {
+        int node = shards.node(shard, learner);
+        if (!needed || !nodes.isUp(node) || nodes.isDraining(node)) {
+            remove(shard, learner, "the learner on " + nameOf(shard, learner) + " was left behind and is not needed");
+            return;
+        }
+        String refusal = planning.budgets.refusesMove(shards.state(shard).sizeBytes());
+        if (refusal == null && !planning.budgets.roomInto(node)) {
+            refusal = "budget: node " + nodes.name(node) + " has reached its limit of incoming snapshots";
+        }
+        if (refusal == null && !planning.budgets.roomOutOf(shards.leader[shard])) {
+            refusal = "budget: the leader's node has reached its limit of outgoing snapshots";
+        }
+        if (refusal != null) {
+            planning.recordNotDone(RULE, shard, refusal);
+            return;
+        }
+        planning.add(
+                RULE,
+                new Operation.AddReplica(id(shard), epoch(shard), nodes.name(node)),
+                "the shard has too few voting replicas, and node " + nodes.name(node)
+                        + " has a non-voting replica (a learner) that is left over from an earlier operation and can"
+                        + " be promoted");
+    }
+
+    private void replace(int shard, int lost, int present) {
+        String refusal = targets.choose(shard, shards.node(shard, lost));
+        if (refusal != null) {
+            planning.recordNotDone(RULE, shard, refusal);
+            return;
+        }
+        String to = nodes.name(targets.chosen());
+        String dead = nameOf(shard, lost);
+        planning.add(
+                RULE,
+                new Operation.ReplaceDeadReplica(id(shard), epoch(shard), dead, to),
+                "node " + dead + " " + absence(shard, lost) + ", and " + present + " of " + factor
+                        + " replicas are left; to create the replacement replica, node " + to + " fetches "
+                        + Descriptions.bytes(shards.state(shard).sizeBytes()));
+    }
+
+    private String absence(int shard, int lost) {
+        int node = shards.node(shard, lost);
+        if (node == NodeTable.UNKNOWN) {
+            return "is no longer a member";
+        }
+        return "has been down for " + (planning.now - nodes.state(node).livenessSinceMillis()) / 1000 + " s"
+                + (nodes.isDraining(node)
+                        ? " and was draining"
+                        : " (the grace period is " + planning.settings.graceMillis() / 1000 + " s)");
+    }
+
+    private void addTo(int shard, int present) {
+        String refusal = targets.choose(shard, NodeTable.UNKNOWN);
+        if (refusal != null) {
+            planning.recordNotDone(RULE, shard, refusal);
+            return;
+        }
+        String to = nodes.name(targets.chosen());
+        planning.add(
+                RULE,
+                new Operation.AddReplica(id(shard), epoch(shard), to),
+                "the shard has " + present + " of " + factor + " replicas; " + to + " has the most room and fetches "
+                        + Descriptions.bytes(shards.state(shard).sizeBytes()));
+    }
+
+    /**
+     * Removes a surplus follower of the shard. The follower is chosen by these criteria, from most to least important:
+     *
+     * <ul>
+     *   <li>The follower's node is unreachable.
+     *   <li>The follower's node is being drained.
+     *   <li>The follower is in the zone that has the most replicas of the shard.
+     *   <li>The follower's node is the fullest, judged by its number of replicas and its load.
+     * </ul>
+     */
+    private void removeOneOf(int shard, int present) {
+        int worst = -1;
+        double worth = Double.MAX_VALUE;
+        for (int i = 0; i < shards.replicaCount(shard); i++) {
+            int node = shards.node(shard, i);
+            if (node == shards.leader[shard]) {
+                continue;
+            }
+            boolean up = nodes.isUp(node);
+            double value = (up ? 1e6 : 0)
+                    + (nodes.isDraining(node) ? 0 : 1e5)
+                    - 1e3 * targets.inZone(shard, nodes.zone[node], NodeTable.UNKNOWN)
+                    - Math.min(targets.fill(node), 900);
+            if (value < worth && keepsQuorum(shard, up)) {
+                worth = value;
+                worst = i;
+            }
+        }
+        if (worst < 0) {
+            planning.recordNotDone(
+                    RULE,
+                    shard,
+                    "none of the shard's " + present + " replicas can be removed without risking its quorum");
+            return;
+        }
+        remove(
+                shard,
+                worst,
+                "the shard has " + present + " replicas but needs only " + factor + "; the replica on "
+                        + nameOf(shard, worst) + " is needed least");
+    }
+
+    /**
+     * Returns whether a majority of the remaining voters is reachable after one voter is removed. The argument
+     * {@code healthy} says whether the removed voter is reachable.
+     */
+    private boolean keepsQuorum(int shard, boolean healthy) {
+        int left = planning.healthyVoters(shard) - (healthy ? 1 : 0);
+        return left >= PlanningPass.majority(planning.voters(shard) - 1);
+    }
+
+    private void remove(int shard, int i, String reason) {
+        int node = shards.node(shard, i);
+        boolean voter = shards.replica(shard, i).voter();
+        if (node != NodeTable.UNKNOWN && node == shards.leader[shard]) {
+            planning.recordNotDone(RULE, shard, "the replica to be removed is still the leader");
+        } else if (voter && !keepsQuorum(shard, nodes.isUp(node))) {
+            planning.recordNotDone(RULE, shard, "removing a replica would risk the shard's quorum");
+        } else if (planning.roomFor(RULE, shard)) {
+            planning.add(RULE, new Operation.RemoveReplica(id(shard), epoch(shard), nameOf(shard, i)), reason);
+        }
+    }
+
+    private String nameOf(int shard, int i) {
+        return shards.replica(shard, i).node();
+    }
+
+    private int id(int shard) {
+        return shards.state(shard).id();
+    }
+
+    private long epoch(int shard) {
+        return shards.state(shard).epoch();
+    }
+}

@@ -1,0 +1,73 @@
+package io.elastickv.embedded.internal.placement.plan.model;
+
+import java.util.Objects;
+
+/**
+ * The planner's view of a node that stores data.
+ *
+ * @param name the node's name
+ * @param zone the node's failure domain; in a cluster without zones, all nodes have the same value, such as the empty
+ *     string
+ * @param lifecycle whether the node is joining, active or draining
+ * @param liveness whether the node is reachable
+ * @param livenessSinceMillis the time at which {@code liveness} last changed
+ * @param freeBytes the number of additional bytes that the node can store, or {@link Long#MAX_VALUE} if unknown
+ * @param refusedMillis the last time at which an operation with this node as its target failed, or
+ *     {@link ShardStamps#NEVER}. After such a failure, the planner avoids the node for a while instead of choosing the
+ *     same failing target again.
+ */
+public record NodeState(
+        String name,
+        String zone,
+        Lifecycle lifecycle,
+        Liveness liveness,
+        long livenessSinceMillis,
+        long freeBytes,
+        long refusedMillis) {
+
+    /** The stage of a node's membership in the cluster. */
+    public enum Lifecycle {
+        /** The node is registered but not yet ready for replicas. */
+        JOINING,
+        /** The node can hold replicas. */
+        ACTIVE,
+        /** The node's replicas are moving to other nodes so that the node can leave. */
+        DRAINING
+    }
+
+    /** The reachability of a node. */
+    public enum Liveness {
+        /** The node is reachable. */
+        UP,
+        /**
+         * The node has been unreachable for a short time. The planner leaves the node's replicas where they are, and
+         * places no new replicas on the node.
+         */
+        SUSPECT,
+        /** The node is unreachable. Its replicas are replaced after the grace period. */
+        DOWN
+    }
+
+    /** Checks that no component is null. */
+    public NodeState {
+        Objects.requireNonNull(name);
+        Objects.requireNonNull(zone);
+        Objects.requireNonNull(lifecycle);
+        Objects.requireNonNull(liveness);
+    }
+
+    /** Returns an active, reachable node with unknown free space. */
+    public static NodeState active(String name, String zone) {
+        return new NodeState(name, zone, Lifecycle.ACTIVE, Liveness.UP, 0, Long.MAX_VALUE, ShardStamps.NEVER);
+    }
+
+    /** Returns a copy with the given lifecycle. */
+    public NodeState with(Lifecycle other) {
+        return new NodeState(name, zone, other, liveness, livenessSinceMillis, freeBytes, refusedMillis);
+    }
+
+    /** Returns a copy that has had the given liveness since {@code sinceMillis}. */
+    public NodeState with(Liveness other, long sinceMillis) {
+        return new NodeState(name, zone, lifecycle, other, sinceMillis, freeBytes, refusedMillis);
+    }
+}

@@ -1,0 +1,75 @@
+package io.elastickv.embedded.internal.placement.plan.model;
+
+import java.util.List;
+
+/**
+ * The result of a planning pass. A plan lists the operations to start and the actions that were considered but not
+ * taken, each with a reason.
+ *
+ * @param operations the operations to start, most urgent first. All of them may start at once without exceeding the
+ *     limits on concurrent operations.
+ * @param notDone the actions that were not taken, grouped by rule and reason
+ * @param summary a one-line summary of the cluster as the planner saw it
+ */
+public record Plan(List<Step> operations, List<NotDone> notDone, String summary) {
+
+    public Plan {
+        operations = List.copyOf(operations);
+        notDone = List.copyOf(notDone);
+    }
+
+    /**
+     * An operation to start.
+     *
+     * @param rule the rule that proposes the operation
+     * @param operation the operation
+     * @param reason the reason as text for operators, including the relevant measurements
+     */
+    public record Step(Rule rule, Operation operation, String reason) {}
+
+    /**
+     * A group of actions that one planning rule considered but did not take. All actions in the group were skipped for
+     * the same reason.
+     *
+     * @param rule the rule that considered the actions
+     * @param subject the subject of the first action in the group, for example "shard 12"
+     * @param reason the reason why the actions were not taken
+     * @param count the number of actions in the group
+     */
+    public record NotDone(Rule rule, String subject, String reason, int count) {
+
+        /** The beginning of every reason that is a shortage of memory. */
+        public static final String NO_MEMORY = "there is not enough free memory: ";
+
+        /** Returns whether the reason is a shortage of memory, which usually needs an operator's attention. */
+        public boolean lacksMemory() {
+            return reason.startsWith(NO_MEMORY);
+        }
+    }
+
+    /** Returns the plan as text, with one line for each operation and for each group of actions not taken. */
+    public String describe() {
+        StringBuilder text = new StringBuilder(summary).append('\n');
+        for (Step step : operations) {
+            text.append("do ")
+                    .append(step.operation())
+                    .append(" (")
+                    .append(step.rule())
+                    .append("): ")
+                    .append(step.reason())
+                    .append('\n');
+        }
+        for (NotDone not : notDone) {
+            text.append("leave ").append(not.subject());
+            if (not.count() > 1) {
+                text.append(" and ").append(not.count() - 1).append(" more");
+            }
+            text.append(" (")
+                    .append(not.rule())
+                    .append("): ")
+                    .append(not.reason())
+                    .append('\n');
+        }
+        return text.toString();
+    }
+}

@@ -1,0 +1,397 @@
+package io.elastickv.embedded.internal.client;
+
+import io.elastickv.api.AsyncKeyValueStore;
+import io.elastickv.api.Batch;
+import io.elastickv.api.BatchResult;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvException;
+import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.ReadConsistency;
+import io.elastickv.api.SlotRange;
+import io.elastickv.api.Transaction;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.embedded.internal.client.call.Call;
+import io.elastickv.embedded.internal.client.call.RangeCalls;
+import io.elastickv.embedded.internal.client.call.ShardCalls;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.field.Precondition;
+import io.elastickv.embedded.internal.command.query.Query;
+import io.elastickv.embedded.internal.command.query.QueryResult;
+import io.elastickv.embedded.internal.command.query.RangeQuery;
+import io.elastickv.embedded.internal.command.query.SlotAnswer;
+import io.elastickv.embedded.internal.command.query.SlotQuery;
+import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.routing.Completion;
+import io.elastickv.embedded.internal.routing.Requests;
+import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.routing.Scheduler;
+import io.elastickv.embedded.internal.routing.ShardEndpoint;
+import io.elastickv.embedded.internal.routing.admission.FullNodes;
+import io.elastickv.embedded.internal.routing.table.RouteTable;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The object through which the client code sends requests to the router. A {@code Store} combines the router with a
+ * timeout and with the executor that completes futures. Instances are immutable and thread-safe.
+ *
+ * <p>The blocking API and the asynchronous API share one {@code Store}. Maps, watches, locks and transactions are also
+ * built on this class.
+ */
+public final class Store {
+    /** The operations that can span slots. A higher layer implements them. */
+    public interface AcrossSlots {
+        /**
+         * Runs a transaction and blocks until the transaction has finished.
+         *
+         * @param keys the keys that the caller has declared in advance, which may be empty
+         */
+        <T extends @Nullable Object> T transact(Store store, Collection<Bytes> keys, Function<Transaction, T> body);
+
+        <T extends @Nullable Object> CompletableFuture<T> transactAsync(
+                Store store, Collection<Bytes> keys, Function<Transaction, T> body);
+
+        Map<Bytes, VersionedValue> snapshot(Store store, Collection<Bytes> keys);
+
+        CompletableFuture<BatchResult> executeFenced(Store store, Batch batch);
+    }
+
+    private final Router router;
+    private final Executor callbacks;
+    private final long timeoutNanos;
+    private final @Nullable AcrossSlots acrossSlots;
+    private final Requests requests;
+    private final BlockingStore blocking = new BlockingStore(this);
+    private final AsyncStore async = new AsyncStore(this);
+
+    /**
+     * Creates a store that sends its requests through the given router.
+     *
+     * @param router routes requests to the shards
+     * @param callbacks completes the futures
+     * @param timeout the time limit of each call
+     */
+    public Store(Router router, CallbackBatcher callbacks, Duration timeout) {
+        this(router, callbacks::add, Timeouts.nanos(timeout), null, new Requests(router, false));
+    }
+
+    private Store(
+            Router router,
+            Executor callbacks,
+            long timeoutNanos,
+            @Nullable AcrossSlots acrossSlots,
+            Requests requests) {
+        this.router = router;
+        this.callbacks = callbacks;
+        this.timeoutNanos = timeoutNanos;
+        this.acrossSlots = acrossSlots;
+        this.requests = requests;
+    }
+
+    /** Returns a store that also offers the operations that span slots. */
+    public Store with(AcrossSlots operations) {
+        return new Store(router, callbacks, timeoutNanos, operations, requests);
+    }
+
+    /**
+     * Returns a store that handles overload differently. If the node has too many operations in flight, the new store's
+     * requests wait instead of being rejected.
+     */
+    public Store patient() {
+        return new Store(router, callbacks, timeoutNanos, acrossSlots, new Requests(router, true));
+    }
+
+    /** Returns a store whose writes are not refused when the memory of a node is full. */
+    public Store evenIfFull() {
+        return new Store(router, callbacks, timeoutNanos, acrossSlots, requests.evenIfFull());
+    }
+
+    public FullNodes fullNodes() {
+        return router.fullNodes();
+    }
+
+    /** Returns the full nodes among the nodes that store a slot. */
+    public List<String> fullReplicasOf(int slot) {
+        RouteTable table = router.table();
+        return table == null ? List.of() : router.fullNodes().among(table.ofSlot(slot));
+    }
+
+    /** Returns the blocking API of this store. */
+    public KeyValueStore blocking() {
+        return blocking;
+    }
+
+    /** Returns the asynchronous API of this store. */
+    public AsyncKeyValueStore async() {
+        return async;
+    }
+
+    public Duration timeout() {
+        return Duration.ofNanos(timeoutNanos);
+    }
+
+    public Store withTimeout(Duration timeout) {
+        return new Store(router, callbacks, Timeouts.nanos(timeout), acrossSlots, requests);
+    }
+
+    /** Returns the time of the node's monotonic clock, to which all deadlines refer. */
+    public long nanoTime() {
+        return router.scheduler().nanoTime();
+    }
+
+    public Scheduler scheduler() {
+        return router.scheduler();
+    }
+
+    /** Returns whether this node knows that the cluster has activated the feature. */
+    public boolean isActive(ClusterFeature feature) {
+        return router.isActive(feature);
+    }
+
+    /** Returns a future that completes when the feature is active, and that fails after this store's timeout. */
+    public CompletableFuture<Boolean> whenActive(ClusterFeature feature) {
+        if (hasEnded()) {
+            return CompletableFuture.failedFuture(
+                    new UnavailableException("the node is closed or has stopped serving"));
+        }
+        return isActive(feature)
+                ? CompletableFuture.completedFuture(true)
+                : future(
+                        (ignored, deadlineNanos, completion) -> router.awaitActive(feature, deadlineNanos, completion));
+    }
+
+    /** Returns the deadline of a call that starts now, as a value of {@link #nanoTime}. */
+    public long deadlineNanos() {
+        return nanoTime() + timeoutNanos;
+    }
+
+    /**
+     * Returns a store whose timeout is the time that remains until the given deadline. Use this method for the next
+     * step of a call that is already in progress.
+     */
+    public Store until(long deadlineNanos) {
+        return new Store(router, callbacks, Math.max(0, deadlineNanos - nanoTime()), acrossSlots, requests);
+    }
+
+    /**
+     * Returns a store that completes its futures directly on the event loops. The dependent stages must be short and
+     * must not run application code.
+     */
+    public Store direct() {
+        return completingOn(Runnable::run);
+    }
+
+    public Store completingOn(Executor executor) {
+        return new Store(router, executor, timeoutNanos, acrossSlots, requests);
+    }
+
+    /**
+     * Splits an inclusive slot range at the known shard boundaries, so that the caller can query the shards in
+     * parallel. The resulting ranges are in slot order.
+     */
+    public List<SlotRange> byOwner(int first, int last) {
+        RouteTable table = router.table();
+        if (first > last) {
+            return List.of();
+        }
+        return table == null
+                ? List.of(new SlotRange(first, last))
+                : table.runs().stream()
+                        .filter(run -> run.last() >= first && run.first() <= last)
+                        .map(run -> new SlotRange(Math.max(first, run.first()), Math.min(last, run.last())))
+                        .toList();
+    }
+
+    /** Returns whether the node is in a cluster and knows a leader for each shard that owns some of these slots. */
+    public boolean knowsLeadersOf(SlotRange slots) {
+        RouteTable table = router.table();
+        return table != null
+                && table.runs().stream()
+                        .filter(run -> run.last() >= slots.first() && run.first() <= slots.last())
+                        .allMatch(run -> run.owner().leader() != null);
+    }
+
+    /**
+     * Runs an asynchronous operation and blocks until the operation completes. The function receives a store whose
+     * futures complete on the calling thread (see {@link CallerThread}).
+     *
+     * @param changes whether the operation modifies data, in which case an interrupt makes the outcome unknown
+     * @param call starts the operation
+     */
+    public <T> T await(boolean changes, Function<Store, CompletableFuture<T>> call) {
+        CallerThread.checkMayBlock();
+        CallerThread caller = new CallerThread(router.scheduler().newCallerQueue());
+        return caller.await(
+                call.apply(new Store(router, caller, timeoutNanos, acrossSlots, new Requests(router, true))), changes);
+    }
+
+    /**
+     * Sends a command to the shard that owns the command's slot. A command that carries data counts toward the node's
+     * limits on requests in flight. Any other command bypasses the limits, because such a command only finishes or
+     * keeps alive work that has already started.
+     */
+    public CompletableFuture<CommandResult> write(Command.OnSlot command) {
+        boolean carriesData =
+                command instanceof TransactionCommand.Prepare || command instanceof TransactionCommand.Commit;
+        return write(command.slot(), command, carriesData ? ByteWriter.sizeOf(command) : Router.ALWAYS_ADMITTED);
+    }
+
+    /**
+     * Reserves a share of the node's limits on requests in flight, for a call that sends several commands. The future
+     * completes with the action that releases the reservation.
+     */
+    public CompletableFuture<Runnable> reserve(int bytes) {
+        return future(ShardCalls.since(
+                ClusterFeature.TRANSACTIONS,
+                (requests, deadlineNanos, completion) -> requests.reserve(bytes, deadlineNanos, completion)));
+    }
+
+    public CompletableFuture<CommandResult> write(int slot, Command command, int bytes) {
+        Call<CommandResult> call = ShardCalls.command(slot, command, bytes, CommandResult.class, result -> result);
+        boolean permitted = isActive(ClusterFeature.SERVICE_COMMANDS) || isOfFirstVersion(command);
+        return future(permitted ? call : ShardCalls.since(ClusterFeature.SERVICE_COMMANDS, call));
+    }
+
+    /**
+     * Returns whether nodes of cluster version 1 understand the command, so that it may be sent before version 2 is
+     * active. This method accepts only atomic batches with simple conditions, which version 1 uses to commit Redis
+     * transactions.
+     */
+    private static boolean isOfFirstVersion(Command command) {
+        return command instanceof Command.AtomicBatch batch
+                && batch.requirements().stream()
+                        .map(Command.Requirement::condition)
+                        .allMatch(condition -> condition instanceof Precondition.Absent
+                                || condition instanceof Precondition.VersionIs
+                                || condition instanceof Precondition.Unchanged);
+    }
+
+    /** Reads keys of one slot atomically, with a query that every cluster version understands. */
+    public CompletableFuture<QueryResult.Values> readKeys(int slot, List<byte[]> keys, ReadConsistency consistency) {
+        return readKeys(slot, new Query.GetMany(keys), consistency);
+    }
+
+    /** Works like {@link #readKeys(int, List, ReadConsistency)}, for a query that may have a limit. */
+    public CompletableFuture<QueryResult.Values> readKeys(int slot, Query.GetMany query, ReadConsistency consistency) {
+        return future(ShardCalls.query(slot, query, consistency, QueryResult.Values.class, values -> values));
+    }
+
+    /** Sends a linearizable query to the shard that owns the query's slot. */
+    public <R extends SlotAnswer> CompletableFuture<R> read(SlotQuery query, Class<R> type) {
+        return readSince(ClusterFeature.SERVICE_COMMANDS, query, type);
+    }
+
+    /** Like {@link #read}, for a query that needs the given feature. */
+    public <R extends SlotAnswer> CompletableFuture<R> readSince(
+            ClusterFeature feature, SlotQuery query, Class<R> type) {
+        return future(ShardCalls.since(
+                feature,
+                ShardCalls.query(query.slot(), query, ReadConsistency.linearizable(), type, result -> result)));
+    }
+
+    /** Returns the local replica of the shard that owns a slot, or null if this node has none. */
+    public @Nullable ShardStateMachine localReplica(int slot) {
+        ShardEndpoint local = localEndpoint(slot);
+        return local == null ? null : local.stateMachine();
+    }
+
+    /**
+     * Returns the milliseconds by which the clock of a slot's shard is ahead of this node's wall clock, for example
+     * because an earlier leader's clock was wrong. Returns 0 if this node has no replica of the shard.
+     */
+    public long clockAheadMillis(int slot) {
+        ShardEndpoint local = localEndpoint(slot);
+        return local == null ? 0 : local.group().clockAheadMillis();
+    }
+
+    private @Nullable ShardEndpoint localEndpoint(int slot) {
+        RouteTable table = router.table();
+        return table == null ? null : router.endpoint(table.ofSlot(slot).id());
+    }
+
+    /** Sends a range query to the shard that owns the query's slot. */
+    public <R extends QueryResult> CompletableFuture<R> readRange(RangeQuery query, Class<R> type) {
+        return future(RangeCalls.read(query, type));
+    }
+
+    /**
+     * Runs a task after a delay, on the executor that completes this store's futures. If the node {@linkplain #hasEnded
+     * has ended}, there is no delay. Returns an action that cancels the task.
+     */
+    public Runnable after(long nanos, Runnable task) {
+        return router.scheduler().after(nanos, () -> callback(task));
+    }
+
+    /**
+     * Returns a future that completes after the pause that should follow a conflict with concurrent writes. The future
+     * fails with an {@link OverloadedException} if too little time remains for another attempt.
+     */
+    public CompletableFuture<Boolean> backOff(int attempt, long deadlineNanos) {
+        long pauseNanos = router.scheduler().backoffNanos(attempt);
+        // Give up if too little time would be left after the pause. The next attempt could time out, and the caller
+        // would then not know whether the write was applied.
+        if (deadlineNanos - nanoTime() < pauseNanos + timeoutNanos / 10) {
+            return CompletableFuture.failedFuture(new OverloadedException(
+                    "the operation conflicted with concurrent writes to its keys in all " + (attempt + 1)
+                            + " attempts; retry later",
+                    Duration.ofMillis(50)));
+        }
+        CompletableFuture<Boolean> over = new CompletableFuture<>();
+        after(pauseNanos, () -> over.complete(true));
+        return over;
+    }
+
+    /** Returns whether the node has been closed or has failed. */
+    public boolean hasEnded() {
+        return router.isShutDown();
+    }
+
+    /** Runs a callback on the executor that completes this store's futures. */
+    public void callback(Runnable callback) {
+        callbacks.execute(callback);
+    }
+
+    AcrossSlots acrossSlots() {
+        return Objects.requireNonNull(acrossSlots, "this store was created without transactions");
+    }
+
+    /** Starts a call that waits for capacity if the node has too many operations in flight. */
+    <T extends @Nullable Object> void startPatiently(Call<T> call, Completion<T> completion) {
+        call.start(new Requests(router, true), deadlineNanos(), completion);
+    }
+
+    /** Starts a call with this store's timeout. */
+    public <T extends @Nullable Object> CompletableFuture<T> future(Call<T> call) {
+        if (timeoutNanos == 0) {
+            return CompletableFuture.failedFuture(new UnavailableException(
+                    "the operation timed out before its next step could start. The timeout includes the"
+                            + " time spent in your function or transaction body; use withTimeout to allow more time"));
+        }
+        CompletableFuture<T> future = new CompletableFuture<>();
+        call.start(requests, deadlineNanos(), new Completion<>() {
+            @Override
+            public void success(T result) {
+                callback(() -> future.complete(result));
+            }
+
+            @Override
+            public void failure(ElastickvException failure) {
+                callback(() -> future.completeExceptionally(failure));
+            }
+        });
+        return future;
+    }
+}

@@ -1,0 +1,255 @@
+package io.elastickv.embedded.internal.client.call;
+
+import io.elastickv.api.Batch;
+import io.elastickv.api.BatchResult;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvException;
+import io.elastickv.api.KeySlot;
+import io.elastickv.api.MultiGetResult;
+import io.elastickv.api.MultiPutResult;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.embedded.internal.collection.HeapLimits;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.field.StoredValue;
+import io.elastickv.embedded.internal.command.query.Query;
+import io.elastickv.embedded.internal.command.query.QueryResult;
+import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.routing.Completion;
+import io.elastickv.embedded.internal.routing.Requests;
+import io.elastickv.embedded.internal.routing.table.RouteTable;
+import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import io.elastickv.embedded.internal.shared.CallMemory;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** Creates the calls for the API operations that use several keys. */
+public final class MultiKeyCalls {
+
+    /** The memory that an entry of a result needs in addition to its value. */
+    private static final int ENTRY_BYTES = 200;
+
+    /** The values that a read has found so far, and the account that counts them. */
+    private record Found(
+            Map<Bytes, VersionedValue> values, @Nullable CallMemory memory) {
+        long room() {
+            return memory == null ? Long.MAX_VALUE : memory.room();
+        }
+
+        boolean hasRoomFor(QueryResult.Values more) {
+            if (memory == null) {
+                return true;
+            }
+            long bytes = 0;
+            for (StoredValue value : more.values()) {
+                bytes += value == null ? 0 : ENTRY_BYTES + HeapLimits.ofArray(value.value().length);
+            }
+            return memory.tryAdd(bytes);
+        }
+    }
+
+    private MultiKeyCalls() {}
+
+    public static Call<MultiGetResult> getAll(Collection<Bytes> keys) {
+        Set<Bytes> distinct = new LinkedHashSet<>(keys);
+        List<byte[]> asked = new ArrayList<>(distinct.size());
+        for (Bytes key : distinct) {
+            asked.add(ApiMapping.checkKey(key));
+        }
+        boolean oneSlot = ApiMapping.inOneSlot(asked);
+        CallMemory memory = CallMemory.current();
+        return (requests, deadlineNanos, completion) -> requests.whenOpen(deadlineNanos, completion, () -> {
+            if (asked.isEmpty()) {
+                completion.success(new MultiGetResult(Map.of(), true));
+                return;
+            }
+            Map<Bytes, VersionedValue> found = new ConcurrentHashMap<>(asked.size());
+            getFrom(
+                    requests,
+                    asked,
+                    !oneSlot,
+                    new Found(found, memory),
+                    deadlineNanos,
+                    ShardCalls.mapped(
+                            done -> {
+                                Map<Bytes, VersionedValue> inOrder = new LinkedHashMap<>(2 * found.size());
+                                for (Bytes key : distinct) {
+                                    VersionedValue value = found.get(key);
+                                    if (value != null) {
+                                        inOrder.put(key, value);
+                                    }
+                                }
+                                return new MultiGetResult(Collections.unmodifiableMap(inOrder), oneSlot);
+                            },
+                            completion));
+        });
+    }
+
+    /**
+     * Reads the keys from their shards and adds the results to {@code found}. A shard may answer that some of the
+     * requested keys have moved to another shard. The keys of that request are then grouped by shard again and
+     * requested again.
+     *
+     * @param divisible whether the keys may be read at different times. If so, a request whose response would be too
+     *     large is split in half.
+     */
+    private static void getFrom(
+            Requests requests,
+            List<byte[]> keys,
+            boolean divisible,
+            Found found,
+            long deadlineNanos,
+            Completion<Boolean> completion) {
+        RouteTable table = requests.openTable();
+        Map<ShardRoute, List<byte[]>> parts = ShardCalls.byShard(table, keys);
+        Gather<Boolean> gather = new Gather<>(parts.size(), false, completion, () -> true);
+        parts.forEach((shard, part) -> {
+            Completion<Boolean> end = gather.part(done -> {});
+            long room = found.room();
+            requests.readOfSeveral(table, shard, new Query.GetMany(part, room), deadlineNanos, new Completion<>() {
+                @Override
+                public void success(QueryResult result) {
+                    if (result instanceof QueryResult.WrongShard) {
+                        getFrom(requests, part, divisible, found, deadlineNanos, end);
+                        return;
+                    }
+                    if (result instanceof QueryResult.TooLarge && divisible && part.size() > 1) {
+                        int half = part.size() / 2;
+                        getFrom(
+                                requests,
+                                part.subList(0, half),
+                                true,
+                                found,
+                                deadlineNanos,
+                                whenDone(
+                                        end,
+                                        () -> getFrom(
+                                                requests,
+                                                part.subList(half, part.size()),
+                                                true,
+                                                found,
+                                                deadlineNanos,
+                                                end)));
+                        return;
+                    }
+                    if (result instanceof QueryResult.TooLarge && found.memory() != null) {
+                        found.memory().refuse();
+                    }
+                    if (!(result instanceof QueryResult.Values values)) {
+                        end.failure(ShardCalls.unexpected(-1, result));
+                        return;
+                    }
+                    if (!found.hasRoomFor(values)) {
+                        end.failure(new OverloadedException(
+                                "the values do not fit into memory at present; retry later", Duration.ofMillis(10)));
+                        return;
+                    }
+                    for (int i = 0; i < part.size(); i++) {
+                        StoredValue value = values.values().get(i);
+                        if (value != null) {
+                            found.values().put(UnsafeBytes.wrap(part.get(i)), ApiMapping.toApiValue(value));
+                        }
+                    }
+                    end.success(true);
+                }
+
+                @Override
+                public void failure(ElastickvException failure) {
+                    end.failure(failure);
+                }
+            });
+        });
+    }
+
+    /** Returns a completion that runs {@code next} on success and passes a failure on to {@code end}. */
+    private static Completion<Boolean> whenDone(Completion<Boolean> end, Runnable next) {
+        return new Completion<>() {
+            @Override
+            public void success(Boolean done) {
+                next.run();
+            }
+
+            @Override
+            public void failure(ElastickvException failure) {
+                end.failure(failure);
+            }
+        };
+    }
+
+    public static Call<MultiPutResult> putAll(Map<Bytes, Bytes> entries) {
+        Map<Integer, Map.Entry<List<byte[]>, List<byte[]>>> bySlot = new LinkedHashMap<>();
+        Map<Integer, Integer> sizes = new LinkedHashMap<>();
+        entries.forEach((key, value) -> {
+            byte[] k = ApiMapping.checkKey(key);
+            byte[] v = ApiMapping.checkValue(value);
+            int slot = KeySlot.of(k);
+            Map.Entry<List<byte[]>, List<byte[]>> part =
+                    bySlot.computeIfAbsent(slot, s -> Map.entry(new ArrayList<>(), new ArrayList<>()));
+            part.getKey().add(k);
+            part.getValue().add(v);
+            ApiMapping.checkBatchBytes(sizes.merge(slot, k.length + v.length, Integer::sum));
+        });
+        int written = entries.size();
+        return (requests, deadlineNanos, completion) -> requests.whenOpen(deadlineNanos, completion, () -> {
+            if (bySlot.isEmpty()) {
+                completion.success(new MultiPutResult(true, 0));
+                return;
+            }
+            Gather<MultiPutResult> gather = new Gather<>(
+                    bySlot.size(), true, completion, () -> new MultiPutResult(bySlot.size() == 1, written));
+            SlotWrites writes = new SlotWrites(requests, deadlineNanos);
+            bySlot.forEach((slot, part) -> writes.add(
+                    slot,
+                    new Command.PutAll(part.getKey(), part.getValue()),
+                    sizes.getOrDefault(slot, 0),
+                    gather.part(count -> {})));
+            writes.start();
+        });
+    }
+
+    public static Call<Long> deleteAll(Collection<Bytes> keys) {
+        Map<Integer, List<byte[]>> bySlot = new LinkedHashMap<>();
+        Map<Integer, Integer> sizes = new LinkedHashMap<>();
+        for (Bytes key : new LinkedHashSet<>(keys)) {
+            byte[] k = ApiMapping.checkKey(key);
+            int slot = KeySlot.of(k);
+            bySlot.computeIfAbsent(slot, s -> new ArrayList<>()).add(k);
+            ApiMapping.checkBatchBytes(sizes.merge(slot, k.length, Integer::sum));
+        }
+        return (requests, deadlineNanos, completion) -> requests.whenOpen(deadlineNanos, completion, () -> {
+            if (bySlot.isEmpty()) {
+                completion.success(0L);
+                return;
+            }
+            long[] deleted = new long[1];
+            Gather<Long> gather = new Gather<>(bySlot.size(), true, completion, () -> deleted[0]);
+            SlotWrites writes = new SlotWrites(requests, deadlineNanos);
+            bySlot.forEach((slot, part) -> writes.add(
+                    slot,
+                    new Command.DeleteAll(part),
+                    sizes.getOrDefault(slot, 0),
+                    gather.part(count -> deleted[0] += count.count())));
+            writes.start();
+        });
+    }
+
+    public static Call<BatchResult> execute(Batch batch) {
+        SlotBatch checked = SlotBatch.of(batch);
+        Call<BatchResult> call = ShardCalls.command(
+                checked.slot(), checked.command(), checked.bytes(), CommandResult.BatchDone.class, SlotBatch::result);
+        return checked.command().steps().stream().anyMatch(Command.IncrementOrCreate.class::isInstance)
+                ? ShardCalls.since(ClusterFeature.INCREMENT_OR_CREATE, call)
+                : call;
+    }
+}

@@ -1,0 +1,269 @@
+package io.elastickv.embedded.internal.routing;
+
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.ReadConsistency;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.field.TransactionId;
+import io.elastickv.embedded.internal.command.query.KeyLockQuery;
+import io.elastickv.embedded.internal.command.query.Query;
+import io.elastickv.embedded.internal.command.query.QueryResult;
+import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
+import io.elastickv.embedded.internal.routing.admission.FullNodeWrite;
+import io.elastickv.embedded.internal.routing.admission.FullNodes;
+import io.elastickv.embedded.internal.routing.admission.Reservation;
+import io.elastickv.embedded.internal.routing.table.RouteTable;
+import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import io.elastickv.embedded.internal.servicestate.Footprint;
+import io.elastickv.embedded.internal.shared.HiddenKeys;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the requests of API calls through the {@link Router}. This class is thread-safe.
+ *
+ * <p>The node limits the requests in flight. When a limit is reached, a request of the asynchronous API is rejected,
+ * whereas a request of a blocking caller waits until its deadline. Waiting is safe for blocking callers, because the
+ * number of caller threads bounds the number of waiting requests.
+ */
+public final class Requests {
+
+    private final Router router;
+    private final boolean patient;
+    private final boolean evenIfFull;
+
+    /**
+     * Creates an instance for one kind of caller.
+     *
+     * @param patient whether the requests wait for admission capacity instead of being rejected
+     */
+    public Requests(Router router, boolean patient) {
+        this(router, patient, false);
+    }
+
+    private Requests(Router router, boolean patient, boolean evenIfFull) {
+        this.router = router;
+        this.patient = patient;
+        this.evenIfFull = evenIfFull;
+    }
+
+    /** Returns an instance that also sends writes to shards that have a replica on a node whose memory is full. */
+    public Requests evenIfFull() {
+        return new Requests(router, patient, true);
+    }
+
+    /** See {@link Router#whenOpen}. */
+    public void whenOpen(long deadlineNanos, Completion<?> completion, Runnable start) {
+        router.whenOpen(deadlineNanos, completion, start);
+    }
+
+    /** See {@link Router#whenActive}. */
+    public void whenActive(ClusterFeature feature, long deadlineNanos, Completion<?> completion, Runnable start) {
+        router.whenActive(feature, deadlineNanos, completion, start);
+    }
+
+    /** See {@link Router#openTable}. */
+    public RouteTable openTable() {
+        return router.openTable();
+    }
+
+    /** See {@link Router#route}. */
+    @Nullable
+    public ShardRoute route(int group) {
+        return router.route(group);
+    }
+
+    /** Returns how many operations this node admits at a time. */
+    public int maxOperations() {
+        return router.admission().maxOperations();
+    }
+
+    /** Returns how many bytes of keys and values this node admits at a time. */
+    public long maxBytes() {
+        return router.admission().maxBytes();
+    }
+
+    /**
+     * Reserves admission capacity for a call that sends several commands, and completes with the action that releases
+     * the capacity.
+     */
+    public void reserve(int bytes, long deadlineNanos, Completion<Runnable> completion) {
+        Reservation.take(router, patient, bytes, deadlineNanos, completion);
+    }
+
+    /** Sends a command to the shard that owns {@code slot}. Must be called through {@link #whenOpen}. */
+    public void write(int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
+        if (!router.isActive(ClusterFeature.HIDDEN_KEYS) && usesHiddenKey(command)) {
+            whenActive(
+                    ClusterFeature.HIDDEN_KEYS,
+                    deadlineNanos,
+                    completion,
+                    () -> write(slot, command, bytes, deadlineNanos, completion));
+            return;
+        }
+        TransactionId own = command instanceof TransactionCommand step ? step.id() : null;
+        new BlockedRequests<>(
+                        scheduler(),
+                        deadlineNanos,
+                        own,
+                        callback -> writeOnce(slot, command, bytes, deadlineNanos, callback),
+                        completion)
+                .send();
+    }
+
+    private static boolean usesHiddenKey(Command command) {
+        return command instanceof Command.Step step
+                ? HiddenKeys.isHidden(step.key())
+                : Footprint.of(command).keys().keySet().stream().anyMatch(key -> HiddenKeys.isHidden(key.bytes));
+    }
+
+    /** Like {@link #write}, but the result may be {@link CommandResult.Blocked}. */
+    private void writeOnce(
+            int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
+        FullNodes fullNodes = router.fullNodes();
+        OverloadedException shortage = evenIfFull ? null : fullNodes.descriptorRefusal(command);
+        if (shortage != null) {
+            completion.failure(shortage);
+            return;
+        }
+        OverloadedException refusal =
+                evenIfFull ? null : fullNodes.refusal(openTable().ofSlot(slot), command);
+        if (refusal == null) {
+            send(slot, command, bytes, deadlineNanos, completion);
+            return;
+        }
+        FullNodeWrite write = new FullNodeWrite(
+                router,
+                slot,
+                command,
+                deadlineNanos,
+                refusal,
+                (accepted, callback) -> send(slot, accepted, bytes, deadlineNanos, callback),
+                completion);
+        if (!write.start(patient)) {
+            completion.failure(refusal);
+        }
+    }
+
+    private void send(int slot, Command command, int bytes, long deadlineNanos, Completion<CommandResult> completion) {
+        ShardRoute owner = openTable().ofSlot(slot);
+        ShardOperation.Write write =
+                new ShardOperation.Write(slot, command, scheduler().nanoTime(), deadlineNanos, completion);
+        if (bytes == Router.ALWAYS_ADMITTED && carriesParts(command)) {
+            write.reservedBytes = ByteWriter.sizeOf(command);
+        }
+        submit(owner.client(), write, bytes);
+    }
+
+    private static boolean carriesParts(Command command) {
+        return command instanceof TransactionCommand.PrepareSlots
+                || command instanceof TransactionCommand.CommitSlots
+                || command instanceof TransactionCommand.Prepare
+                || command instanceof TransactionCommand.Commit;
+    }
+
+    /** Sends a query to the shard that owns {@code slot}. Must be called through {@link #whenOpen}. */
+    public void read(
+            int slot,
+            Query query,
+            ReadConsistency consistency,
+            long deadlineNanos,
+            Completion<QueryResult> completion) {
+        new BlockedRequests<>(
+                        scheduler(),
+                        deadlineNanos,
+                        null,
+                        callback -> readOnce(slot, query, consistency, deadlineNanos, callback),
+                        completion)
+                .send();
+    }
+
+    /** Like {@link #read}, but the result may be {@link QueryResult.Blocked}. */
+    private void readOnce(
+            int slot,
+            Query query,
+            ReadConsistency consistency,
+            long deadlineNanos,
+            Completion<QueryResult> completion) {
+        ShardClient client = openTable().ofSlot(slot).client();
+        long maxStalenessNanos = stalenessNanos(consistency);
+        ShardOperation.Read read = new ShardOperation.Read(
+                slot, null, query, maxStalenessNanos, scheduler().nanoTime(), deadlineNanos, completion);
+        ShardEndpoint local = client == null ? null : client.local();
+        if (maxStalenessNanos != Long.MAX_VALUE || client == null || local == null || router.isShutDown()) {
+            // A long poll or a request for key locks waits until other requests have run. It must not count toward the
+            // node's limits on requests in flight. Otherwise waiting requests could fill the limits and keep out the
+            // requests that they are waiting for.
+            boolean waits = LongPoll.mayWait(query) || query instanceof KeyLockQuery;
+            submit(client, read, waits ? Router.ALWAYS_ADMITTED : 0);
+            return;
+        }
+        local.queryLocally(query, new ShardEndpoint.QueryReply() {
+            @Override
+            public void answered(QueryResult result) {
+                if (result instanceof QueryResult.WrongShard) {
+                    submit(client, read, 0); // The shard's client finds the slot's current owner.
+                } else {
+                    completion.success(result);
+                }
+            }
+
+            @Override
+            public void refused(ProposalCallback.Refusal reason, @Nullable String leaderHint) {
+                // The local replica was removed, has failed or has lost its state, so another replica has to answer.
+                submit(client, read, 0);
+            }
+        });
+    }
+
+    /**
+     * Sends a linearizable query about several slots to the shard that owns all these slots. If some of the slots have
+     * moved to another shard, the route table is updated and the result is {@link QueryResult.WrongShard}. Must be
+     * called through {@link #whenOpen}.
+     *
+     * @param dividedBy the route table that the caller used to choose {@code owner} as the shard for the query's slots.
+     *     Pass null if the query does not depend on which slots the shard owns, as with a query for a random key.
+     */
+    public void readOfSeveral(
+            @Nullable RouteTable dividedBy,
+            ShardRoute owner,
+            Query query,
+            long deadlineNanos,
+            Completion<QueryResult> completion) {
+        Consumer<Completion<QueryResult>> send = callback -> submit(
+                owner.client(),
+                new ShardOperation.Read(
+                        ShardOperation.NO_SLOT, dividedBy, query, 0, scheduler().nanoTime(), deadlineNanos, callback),
+                0);
+        new BlockedRequests<>(scheduler(), deadlineNanos, null, send, completion).send();
+    }
+
+    private void submit(@Nullable ShardClient client, ShardOperation operation, int bytes) {
+        operation.patient = patient;
+        operation.leadersQueue = router.isActive(ClusterFeature.WAIT_QUEUES);
+        router.submit(client, operation, bytes);
+    }
+
+    static long stalenessNanos(ReadConsistency consistency) {
+        return switch (consistency.kind()) {
+            case LINEARIZABLE -> 0;
+            case LOCAL -> Long.MAX_VALUE;
+            case BOUNDED_STALE -> boundedNanos(consistency);
+        };
+    }
+
+    private static long boundedNanos(ReadConsistency consistency) {
+        try {
+            return Math.min(consistency.maxStaleness().toNanos(), Long.MAX_VALUE - 1);
+        } catch (ArithmeticException e) {
+            return Long.MAX_VALUE - 1;
+        }
+    }
+
+    public Scheduler scheduler() {
+        return router.scheduler();
+    }
+}

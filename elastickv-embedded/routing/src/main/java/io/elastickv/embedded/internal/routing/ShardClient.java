@@ -1,0 +1,375 @@
+package io.elastickv.embedded.internal.routing;
+
+import io.elastickv.api.ElastickvException;
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.InvalidRequestException.Reason;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.command.field.CommandLimits;
+import io.elastickv.embedded.internal.command.query.QueryResult;
+import io.elastickv.embedded.internal.common.Backoff;
+import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.embedded.internal.routing.admission.Admission;
+import io.elastickv.embedded.internal.routing.locktable.WaitTerms;
+import io.elastickv.embedded.internal.routing.table.RouteTable;
+import io.elastickv.embedded.internal.routing.table.Routes;
+import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongUnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends this node's operations to one shard, and retries each operation until there is a result.
+ *
+ * <p>If this node has a replica of the shard, the client runs on that replica's event loop. A command for a local
+ * leader then needs only one handoff between threads.
+ *
+ * <p>If an operation's slot moves to another shard, the operation continues at the new shard (ADR 0014). Each command
+ * carries a session ID and a sequence number, by which a shard detects duplicates. A command that the old shard has
+ * certainly not applied cannot be a duplicate, so it is numbered afresh in this node's session with the new shard.
+ *
+ * <p>If a command may already have been applied, the command goes to the new shard with its old session and sequence
+ * number. The new shard has a copy of the session's results, so it recognizes a duplicate.
+ *
+ * <p>A command that is redirected from shard A to shard B with its original sequence number stays registered as
+ * unanswered in this node's session with A. The session regularly reports which commands have been answered, and a
+ * shard then discards their stored results. If the session reported the redirected command too early, a retry of that
+ * command would no longer find its result.
+ */
+public final class ShardClient implements EventLoop.Ticker {
+
+    private static final byte[] NO_ENVELOPE = {};
+    private static final long ATTEMPT_TIMEOUT_NANOS = 2_000_000_000L;
+
+    private final String self;
+    private final ShardRoute route;
+    private final EventLoop loop;
+    private final Admission admission;
+    private final Routes routes;
+    private final LongUnaryOperator jitter;
+    private final Attempts attempts;
+    private final PendingOperations pending;
+    private final ClientSession session;
+    private final RoutingFailures failures;
+    private boolean retired;
+    private boolean closed;
+    private volatile boolean left;
+
+    ShardClient(
+            String self,
+            ShardRoute route,
+            EventLoop loop,
+            Attempts.Calls calls,
+            Admission admission,
+            Routes routes,
+            LongUnaryOperator jitter,
+            @Nullable ShardEndpoint local) {
+        this.self = self;
+        this.route = route;
+        this.loop = loop;
+        this.admission = admission;
+        this.routes = routes;
+        this.jitter = jitter;
+        this.failures = new RoutingFailures(self, route);
+        this.attempts =
+                new Attempts(self, route, loop, calls, routes, new AnswerHandler(this, failures, jitter), local);
+        this.pending = new PendingOperations(loop, this);
+        this.session = new ClientSession(self, route, loop, this);
+    }
+
+    EventLoop loop() {
+        return loop;
+    }
+
+    ShardRoute route() {
+        return route;
+    }
+
+    @Nullable
+    ShardEndpoint local() {
+        return attempts.local();
+    }
+
+    /** Returns this node's session at the shard. Only the event loop may use the session. */
+    ClientSession session() {
+        return session;
+    }
+
+    /** Returns the node that was tried last, for error messages. */
+    String lastAsked() {
+        return attempts.lastAsked();
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    /** Returns whether the shard no longer owns any slots. */
+    boolean isRetired() {
+        return retired;
+    }
+
+    /** Starts an operation, or continues an operation from another shard. Must be called on the event loop. */
+    public void take(ShardOperation operation) {
+        if (closed) {
+            admission.release(operation);
+            operation.done = true;
+            boolean maybeApplied = operation instanceof ShardOperation.Write write && write.maybeApplied;
+            operation.fail(RoutingFailures.of(maybeApplied, "node " + self + " is closed"));
+            return;
+        }
+        operation.holder = this;
+        operation.attemptsHere = 0;
+        operation.misses = 0;
+        operation.ticket = WaitTerms.NO_TICKET;
+        pending.add(operation);
+        if (retired && isDivided(operation)) {
+            divideAgain((ShardOperation.Read) operation);
+        } else if (retired && operation.slot == ShardOperation.NO_SLOT) {
+            finish(operation);
+            operation.fail(new UnavailableException(failures.where() + ": the shard has been removed"));
+        } else {
+            attempt(operation);
+        }
+    }
+
+    /** Makes one attempt of an operation that this client holds. Must be called on the event loop. */
+    void attempt(ShardOperation operation) {
+        ShardClient owner = ownerOf(operation);
+        if (owner != this) {
+            move(operation, owner);
+            return;
+        }
+        long now = loop.nowNanos();
+        if (now - operation.deadlineNanos >= 0) {
+            expire(operation); // The caller has stopped waiting, so an attempt would only add load.
+            return;
+        }
+        if (operation instanceof ShardOperation.Write write) {
+            if (!admission.maySend(write)) {
+                write.overloaded = true;
+                write.lastProblem = "the write was waiting for other large writes from this node";
+                retryIn(write, Backoff.BUSY.jitteredNanos(1, jitter));
+                return;
+            }
+            if (!session.number(write)) {
+                admission.sent(write);
+                return;
+            }
+        }
+        byte[] envelope = operation instanceof ShardOperation.Write write ? session.encode(write) : NO_ENVELOPE;
+        if (envelope.length > CommandLimits.MAX_COMMAND_BYTES && operation.attempts == 0) {
+            // An entry of this size could never be replicated.
+            finish(operation);
+            operation.fail(new InvalidRequestException(
+                    Reason.INVALID_ARGUMENT,
+                    "encoded size of the keys and values = " + envelope.length + " bytes: must be at most "
+                            + CommandLimits.MAX_COMMAND_BYTES));
+            return;
+        }
+        operation.retryAtNanos = Long.MIN_VALUE;
+        admission.countAttempt(operation.attempts == 0);
+        operation.attempts++;
+        operation.attemptsHere++;
+        operation.currentAttempt++;
+        operation.attemptPending = true;
+        operation.attemptDeadlineNanos = now + ATTEMPT_TIMEOUT_NANOS;
+        long timeoutNanos = Math.max(1, Math.min(ATTEMPT_TIMEOUT_NANOS, operation.deadlineNanos - now));
+        if (operation instanceof ShardOperation.Write write) {
+            attempts.write(write, envelope, timeoutNanos);
+        } else {
+            attempts.read((ShardOperation.Read) operation, timeoutNanos);
+        }
+    }
+
+    ShardClient ownerOf(ShardOperation operation) {
+        if (operation.slot == ShardOperation.NO_SLOT) {
+            return this;
+        }
+        RouteTable table = routes.table();
+        ShardClient owner = table == null ? null : table.ofSlot(operation.slot).client();
+        return owner == null ? this : owner;
+    }
+
+    static boolean isDivided(ShardOperation operation) {
+        return operation instanceof ShardOperation.Read read && read.dividedBy != null;
+    }
+
+    private void move(ShardOperation operation, ShardClient owner) {
+        pending.remove(operation);
+        if (operation instanceof ShardOperation.Write write) {
+            admission.sent(write);
+            write.maybeApplied |= write.attemptPending;
+            session.sendAway(write);
+        }
+        operation.attemptPending = false;
+        operation.currentAttempt++;
+        operation.retryAtNanos = Long.MIN_VALUE;
+        operation.holder = null;
+        try {
+            owner.loop.execute(() -> owner.take(operation));
+        } catch (RejectedExecutionException e) {
+            // The node is closing, and so are all its clients.
+            boolean maybeApplied = operation instanceof ShardOperation.Write write && write.maybeApplied;
+            operation.done = true;
+            admission.release(operation);
+            operation.fail(RoutingFailures.of(maybeApplied, "node " + self + " is closed"));
+        }
+        session.admitWaiting();
+        leaveIfDone();
+    }
+
+    void onWrongShard(ShardOperation operation) {
+        if (isDivided(operation)) {
+            if (routes.table() != ((ShardOperation.Read) operation).dividedBy) {
+                divideAgain((ShardOperation.Read) operation);
+                return;
+            }
+        } else {
+            ShardClient owner = ownerOf(operation);
+            if (owner != this) {
+                move(operation, owner);
+                return;
+            }
+        }
+        operation.misses++;
+        operation.lastProblem = "the slot has moved to another shard, and its new owner is not known yet";
+        routes.isStale(operation.slot);
+        retryIn(operation, Backoff.MOVED.jitteredNanos(operation.misses, jitter));
+    }
+
+    private void divideAgain(ShardOperation.Read read) {
+        finish(read);
+        read.completion.success(new QueryResult.WrongShard(route.ownershipEpoch()));
+    }
+
+    /**
+     * Moves operations to other shards if their slots have moved. An operation that is waiting for an answer from this
+     * shard is moved only after that attempt has ended. The answer is worth waiting for, because it usually shows
+     * whether the operation had an effect. Must be called on the event loop.
+     */
+    void routesChanged() {
+        for (ShardOperation operation : pending.all()) {
+            if (operation.done || operation.holder != this || operation.attemptPending) {
+                continue;
+            }
+            if (isDivided(operation)) {
+                if (retired || operation.misses > 0) {
+                    divideAgain((ShardOperation.Read) operation);
+                }
+            } else {
+                ShardClient owner = ownerOf(operation);
+                if (owner != this) {
+                    move(operation, owner);
+                }
+            }
+        }
+    }
+
+    /**
+     * Moves current and future operations to other shards, because this shard no longer owns any slots. Must be called
+     * on the event loop.
+     */
+    void retire() {
+        retired = true;
+        routesChanged();
+        leaveIfDone();
+    }
+
+    private void leaveIfDone() {
+        if (retired && pending.isEmpty()) {
+            left = true;
+        }
+    }
+
+    /** Returns whether the client is retired and its operations have ended. May be called from any thread. */
+    boolean hasLeft() {
+        return left;
+    }
+
+    void retryIn(ShardOperation operation, long nanos) {
+        if (operation instanceof ShardOperation.Write write) {
+            admission.sent(write);
+            if (write.home == session && !write.maybeApplied) {
+                session.giveBack(write);
+                session.admitWaiting();
+            }
+        }
+        pending.retryIn(operation, nanos);
+    }
+
+    void finish(ShardOperation operation) {
+        operation.done = true;
+        admission.release(operation);
+        pending.remove(operation);
+        if (operation instanceof ShardOperation.Write write) {
+            session.ended(write);
+        }
+        session.admitWaiting();
+        leaveIfDone();
+    }
+
+    @Override
+    public void tick(long nowNanos) {
+        List<ShardOperation> due = pending.due(nowNanos);
+        if (due.isEmpty()) {
+            return;
+        }
+        for (ShardOperation operation : due) {
+            if (operation.holder != this || operation.done) {
+                continue;
+            }
+            if (nowNanos - operation.deadlineNanos >= 0) {
+                expire(operation);
+            } else {
+                if (operation.attemptPending && operation instanceof ShardOperation.Write write) {
+                    write.maybeApplied = true;
+                }
+                attempt(operation);
+            }
+        }
+        session.forgetEnded();
+    }
+
+    private void expire(ShardOperation operation) {
+        ElastickvException failure = failures.timedOut(operation, session.isOpen());
+        finish(operation);
+        operation.fail(failure);
+    }
+
+    /**
+     * Shortens the timeout of the attempts that were sent to the former leader, which may be dead or cut off. Retrying
+     * early is safe, because client sessions detect duplicates. May be called from any thread.
+     */
+    public void leaderLearned() {
+        loop.executeUnlessEnded(() -> pending.leaderChanged(route.leader()));
+    }
+
+    /** Starts using a local replica. Must be called on the event loop. */
+    void localAdded(ShardEndpoint endpoint) {
+        attempts.local(endpoint);
+    }
+
+    /** Stops using the local replica. Must be called on the event loop. */
+    void localGone() {
+        attempts.local(null);
+        route.forget(self);
+    }
+
+    /** Fails all operations in progress. Must be called on the event loop. */
+    void close(String reason) {
+        closed = true;
+        for (ShardOperation operation : pending.all()) {
+            if (operation.done) {
+                continue;
+            }
+            boolean maybeApplied = operation instanceof ShardOperation.Write write
+                    && (write.maybeApplied || (write.attemptPending && write.attempts > 0));
+            operation.done = true;
+            admission.release(operation);
+            operation.fail(RoutingFailures.of(maybeApplied, failures.where() + ": " + reason));
+        }
+        pending.clear();
+        session.clear();
+    }
+}

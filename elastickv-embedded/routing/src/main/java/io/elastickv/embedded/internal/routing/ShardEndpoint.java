@@ -1,0 +1,254 @@
+package io.elastickv.embedded.internal.routing;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.field.Blocker;
+import io.elastickv.embedded.internal.command.query.InventoryQuery;
+import io.elastickv.embedded.internal.command.query.KeyLockQuery;
+import io.elastickv.embedded.internal.command.query.Query;
+import io.elastickv.embedded.internal.command.query.QueryResult;
+import io.elastickv.embedded.internal.command.query.RangeQuery;
+import io.elastickv.embedded.internal.command.query.SlotQuery;
+import io.elastickv.embedded.internal.command.query.SpaceQuery;
+import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.raft.Replica;
+import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
+import io.elastickv.embedded.internal.raft.contract.ReadCallback;
+import io.elastickv.embedded.internal.raft.core.model.Role;
+import io.elastickv.embedded.internal.routing.locktable.LeaderQueue;
+import io.elastickv.embedded.internal.routing.locktable.WaitTerms;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.shard.StateDiscardedException;
+import java.util.Collection;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Proposes commands and answers queries at the local replica of a shard, both for this node and for other nodes. Except
+ * for {@link #queryLocally}, the methods must be called on the group's event loop.
+ */
+public final class ShardEndpoint {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ShardEndpoint.class);
+    /** A query for more keys than this does not run on an event loop. */
+    private static final int MANY_KEYS = 256;
+
+    /** Receives the outcome of a query exactly once, on any thread. The methods must not block. */
+    public interface QueryReply {
+        /** Called with the query's result. */
+        void answered(QueryResult result);
+
+        /** Called if the replica cannot answer the query. */
+        void refused(ProposalCallback.Refusal reason, @Nullable String leaderHint);
+    }
+
+    /** Receives the outcome of a query that may wait in the leader's lock table. */
+    public interface ReadReply extends QueryReply {
+        /**
+         * Called on the event loop if the query is still waiting after the maximum waiting time of one attempt (see
+         * {@link WaitTerms}).
+         */
+        void stillWaiting(long ticket);
+    }
+
+    /** Receives the outcome of a command that may wait in the leader's lock table. Called on the event loop. */
+    public interface WriteReply extends ProposalCallback {
+        /** Called before the command starts to wait. Returns false if there is no memory for a waiting command. */
+        boolean reserveMemory();
+
+        /**
+         * Called if the command has not been proposed and is still waiting after the maximum waiting time of one
+         * attempt (see {@link WaitTerms}).
+         */
+        void stillWaiting(long ticket);
+
+        /**
+         * Called if the command was not proposed, because the command's transaction must give up in favor of another
+         * transaction.
+         */
+        void conflicted(Blocker blocker);
+    }
+
+    private final Replica group;
+    private final ShardStateMachine stateMachine;
+    private final Executor readers;
+    private final KeyRelief relief;
+    private final LeaderQueue queue;
+
+    /**
+     * Creates the endpoint of a replica.
+     *
+     * @param readers runs the queries that may take long
+     */
+    public ShardEndpoint(Replica group, ShardStateMachine stateMachine, Executor readers) {
+        this.group = group;
+        this.stateMachine = stateMachine;
+        this.readers = readers;
+        this.relief = new KeyRelief(stateMachine.meter()::lastReading);
+        this.queue = new LeaderQueue(group, stateMachine);
+    }
+
+    /** Returns the replica. */
+    public Replica group() {
+        return group;
+    }
+
+    /** Replaces the set of hot keys whose writes are rate-limited. See {@link KeyRelief}. */
+    public void relieve(Collection<Bytes> keys) {
+        relief.relieve(keys, group.loop().nowNanos());
+    }
+
+    /** Returns the keys whose writes are currently limited. */
+    public Set<Bytes> relieved() {
+        return relief.keys();
+    }
+
+    /** Returns the number of requests that wait in the lock table. */
+    public int waitingRequests() {
+        return queue.waiting();
+    }
+
+    /**
+     * Proposes one of the node's own commands, which never waits for locks. The log takes ownership of
+     * {@code envelope}. The callback's result is a {@code CommandResult}.
+     */
+    public void write(byte[] envelope, ProposalCallback callback) {
+        queue.propose(envelope, callback);
+    }
+
+    /** Proposes a client's command as soon as nothing conflicts with it. {@code envelope} contains the command. */
+    void write(byte[] envelope, Command command, WaitTerms terms, WriteReply reply) {
+        boolean throttled = !relief.isEmpty()
+                && terms.ticket() == WaitTerms.NO_TICKET
+                && group.status().role() == Role.LEADER
+                && !relief.admits(command, group.loop().nowNanos());
+        if (throttled) {
+            reply.notProposed(ProposalCallback.Refusal.OVERLOADED, null);
+        } else {
+            queue.write(envelope, command, terms, reply);
+        }
+    }
+
+    /** Answers {@code query} with a state that contains everything acknowledged before this call. */
+    void query(Query query, WaitTerms terms, ReadReply reply) {
+        if (query instanceof KeyLockQuery locks) {
+            queue.lock(locks, terms, reply);
+        } else {
+            group.read(new LinearizableRead(query, terms, reply));
+        }
+    }
+
+    /**
+     * Runs a query once the replica has reached the read index. If a prepared transaction has locked one of the query's
+     * keys, the query waits for that transaction.
+     */
+    private final class LinearizableRead implements ReadCallback, QueryReply {
+        private final Query query;
+        private final WaitTerms terms;
+        private final ReadReply reply;
+
+        LinearizableRead(Query query, WaitTerms terms, ReadReply reply) {
+            this.query = query;
+            this.terms = terms;
+            this.reply = reply;
+        }
+
+        @Override
+        public void ready(long leaderWallMillis) {
+            Supplier<QueryResult> work = () -> stateMachine.query(query, leaderWallMillis);
+            run(
+                    query,
+                    work,
+                    LongPoll.mayWait(query)
+                            ? new LongPoll(group.loop(), stateMachine, query, reply, () -> answer(work, reply))
+                            : this);
+        }
+
+        @Override
+        public void answered(QueryResult result) {
+            if (result instanceof QueryResult.Blocked blocked) {
+                group.loop().executeUnlessEnded(() -> queue.awaitIntent(query, blocked, terms, reply, this::runAgain));
+                return;
+            }
+            if (terms.ticket() != WaitTerms.NO_TICKET) {
+                group.loop().executeUnlessEnded(() -> queue.leave(terms.ticket()));
+            }
+            reply.answered(result);
+        }
+
+        /** Repeats the query. The replica's state only moves forward, so the query needs no new read index. */
+        private void runAgain(QueryReply next) {
+            long nowMillis = group.clockMillis();
+            run(query, () -> stateMachine.query(query, nowMillis), next);
+        }
+
+        @Override
+        public void failed(ProposalCallback.Refusal reason, @Nullable String leaderHint) {
+            reply.refused(reason, leaderHint);
+        }
+
+        @Override
+        public void refused(ProposalCallback.Refusal reason, @Nullable String leaderHint) {
+            reply.refused(reason, leaderHint);
+        }
+    }
+
+    /** Answers a query from the local state, which may be stale. May be called from any thread. */
+    void queryLocally(Query query, QueryReply reply) {
+        if (group.status().failed() || group.status().stateLost()) {
+            reply.refused(ProposalCallback.Refusal.FAILED, null);
+            return;
+        }
+        run(query, () -> stateMachine.queryLocal(query, group.loop().wallMillis()), reply);
+    }
+
+    private void run(Query query, Supplier<QueryResult> work, QueryReply reply) {
+        if (!takesLong(query)) {
+            answer(work, reply);
+            return;
+        }
+        try {
+            readers.execute(() -> answer(work, reply));
+        } catch (RejectedExecutionException e) {
+            LOG.debug("rejected a query because the node is closing", e);
+            reply.refused(ProposalCallback.Refusal.FAILED, null);
+        }
+    }
+
+    private boolean takesLong(Query query) {
+        return !stateMachine.isInMemory(query)
+                || query instanceof Query.Scan
+                || query instanceof SpaceQuery
+                || query instanceof SlotQuery.Entries
+                || (query instanceof InventoryQuery inventory && inventory.subject() == InventoryQuery.Subject.MAPS)
+                || (query instanceof RangeQuery
+                        && !(query instanceof RangeQuery.Page page && page.limit() <= MANY_KEYS))
+                || query instanceof Query.SlotKeys
+                || query instanceof Query.RandomKey
+                || (query instanceof Query.GetMany many && many.keys().size() > MANY_KEYS);
+    }
+
+    private void answer(Supplier<QueryResult> work, QueryReply reply) {
+        QueryResult result;
+        try {
+            result = work.get();
+        } catch (StateDiscardedException e) {
+            reply.refused(ProposalCallback.Refusal.FAILED, null); // The caller asks another replica.
+            return;
+        } catch (RuntimeException e) {
+            LOG.warn("{}: a query failed", GroupName.of(group.groupId()), e);
+            reply.refused(ProposalCallback.Refusal.FAILED, null);
+            return;
+        }
+        reply.answered(result);
+    }
+
+    public ShardStateMachine stateMachine() {
+        return stateMachine;
+    }
+}

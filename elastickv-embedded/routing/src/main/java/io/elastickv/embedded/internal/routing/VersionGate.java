@@ -1,0 +1,128 @@
+package io.elastickv.embedded.internal.routing;
+
+import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds back an operation until the {@link ClusterFeature} that the operation needs is active.
+ *
+ * <p>A node that has just started or formed a cluster needs a moment to learn which cluster version is active. During a
+ * grace period, an operation therefore waits for the version that it needs. If that version is still inactive after the
+ * grace period, the next call of {@link #expire} fails the operation. This class is thread-safe.
+ */
+final class VersionGate {
+    /** The time after joining the cluster within which a node learns which versions the other members support. */
+    private static final long GRACE_PERIOD_NANOS = 10_000_000_000L;
+
+    /** How long before its deadline a wait fails, so that the caller receives the reason instead of a timeout. */
+    private static final long MARGIN_NANOS = 25_000_000L;
+
+    private final Map<Integer, WaitingRoom> rooms = new HashMap<>();
+
+    /** The unfinished calls of {@link #await}, in their order. Guarded by this. */
+    private final Map<CompletableFuture<Boolean>, ClusterFeature> waits = new LinkedHashMap<>();
+
+    private final Scheduler scheduler;
+    private volatile @Nullable String refusal;
+    private volatile int active = ClusterVersion.FIRST;
+    private volatile long graceEndNanos;
+
+    VersionGate(String self, int maxOperations, Scheduler scheduler) {
+        this.scheduler = scheduler;
+        for (int version = ClusterVersion.SECOND; version <= ClusterVersion.CURRENT; version++) {
+            rooms.put(version, new WaitingRoom(self, maxOperations));
+        }
+    }
+
+    /** Starts the grace period. Called when the node has become part of its cluster. */
+    void opened(long nowNanos) {
+        graceEndNanos = nowNanos + GRACE_PERIOD_NANOS;
+    }
+
+    /**
+     * Records that a version is active and starts the operations that waited for it. Must not be called concurrently.
+     */
+    void activated(int version) {
+        int before = active;
+        active = Math.max(before, version);
+        rooms.forEach((needed, room) -> {
+            if (needed > before && needed <= version) {
+                room.open();
+            }
+        });
+        satisfiedWaits().forEach(wait -> wait.complete(true));
+    }
+
+    private synchronized List<CompletableFuture<Boolean>> satisfiedWaits() {
+        return waits.entrySet().stream()
+                .filter(wait -> isActive(wait.getValue()))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    boolean isActive(ClusterFeature feature) {
+        return feature.isIn(active);
+    }
+
+    /**
+     * Completes {@code completion} once the feature is active. Unlike {@link #enter}, this method waits beyond the
+     * grace period, and does not limit the number of waiting operations.
+     */
+    void await(ClusterFeature feature, long deadlineNanos, Completion<Boolean> completion) {
+        CompletableFuture<Boolean> wait = new CompletableFuture<>();
+        synchronized (this) {
+            waits.put(wait, feature);
+        }
+        if (isActive(feature)) {
+            wait.complete(true);
+        }
+        // The timer also ends the wait at a shutdown, because a closed scheduler runs its tasks at once.
+        Runnable cancelTimer = scheduler.after(
+                Math.max(0, deadlineNanos - MARGIN_NANOS - scheduler.nanoTime()), () -> wait.complete(false));
+        CompletableFuture<Void> unused = wait.thenAccept(activated -> {
+            cancelTimer.run();
+            synchronized (this) {
+                waits.remove(wait);
+            }
+            if (activated) {
+                completion.success(true);
+            } else {
+                completion.failure(
+                        new UnavailableException(Objects.requireNonNullElse(refusal, problem(feature.version()))));
+            }
+        });
+    }
+
+    /** Runs {@code start} once the feature is active, or fails {@code completion}. */
+    void enter(ClusterFeature feature, long deadlineNanos, Completion<?> completion, Runnable start) {
+        if (isActive(feature)) {
+            start.run();
+        } else {
+            Objects.requireNonNull(rooms.get(feature.version()))
+                    .enter(deadlineNanos - graceEndNanos < 0 ? deadlineNanos : graceEndNanos, completion, start);
+        }
+    }
+
+    void expire(long nowNanos) {
+        rooms.forEach((version, room) -> room.expire(nowNanos, () -> problem(version)));
+    }
+
+    private static String problem(int version) {
+        return "cannot run this operation yet because the operation needs all nodes on "
+                + ClusterVersion.describe(version) + "; upgrade every node, start any nodes that are"
+                + " down, and resume the upgrade if it is on hold";
+    }
+
+    void close(String reason) {
+        refusal = reason;
+        rooms.values().forEach(room -> room.close(reason));
+    }
+}

@@ -1,0 +1,153 @@
+package io.elastickv.embedded.internal.routing.admission;
+
+import io.elastickv.api.MemoryInfo;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CoordinationCommand;
+import io.elastickv.embedded.internal.command.Patch;
+import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.field.Precondition;
+import io.elastickv.embedded.internal.files.FileErrors;
+import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import io.elastickv.embedded.internal.shared.FullNode;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the nodes that have reported that their memory is full. This class is thread-safe.
+ *
+ * <p>A full replica cannot reject a log entry that is already committed, so writes must be stopped earlier. If a shard
+ * has a replica on a full node, the caller's node sends a write to that shard only if the write does not make the data
+ * grow (ADR 0072).
+ */
+public final class FullNodes {
+    private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
+
+    /** Limits the commands that a {@link FullNodeWrite} holds back. */
+    final ByteBound held = new ByteBound(MemoryLimits.HERE.pendingBytes());
+
+    private final Map<String, MemoryReserve> full = new ConcurrentHashMap<>();
+
+    private volatile BooleanSupplier expectsRoom = () -> false;
+    private volatile Function<String, CompletableFuture<Optional<MemoryInfo>>> reports =
+            node -> CompletableFuture.completedFuture(Optional.empty());
+    private volatile String self = "";
+    private volatile BooleanSupplier lacksDescriptors = () -> false;
+
+    /** Also refuses the writes that begin on this node while {@code shortage} reports a lack of file descriptors. */
+    public void watchDescriptors(String node, BooleanSupplier shortage) {
+        self = node;
+        lacksDescriptors = shortage;
+    }
+
+    /** Makes a write that a full node cannot take wait for as long as {@code roomIsExpected} returns true. */
+    public void waitWhile(BooleanSupplier roomIsExpected) {
+        expectsRoom = roomIsExpected;
+    }
+
+    /** Sets the function that asks a node for its memory use. The function's future must not fail. */
+    public void askForMemoryWith(Function<String, CompletableFuture<Optional<MemoryInfo>>> memoryOfNode) {
+        reports = memoryOfNode;
+    }
+
+    public void set(String node, boolean isFull) {
+        if (isFull) {
+            full.computeIfAbsent(node, MemoryReserve::new);
+        } else {
+            full.remove(node);
+        }
+    }
+
+    public boolean contains(String node) {
+        return full.containsKey(node);
+    }
+
+    public boolean isEmpty() {
+        return full.isEmpty();
+    }
+
+    /** Returns the full nodes among the nodes that hold the replicas of a shard. */
+    public List<String> among(ShardRoute shard) {
+        return shard.replicas().stream().filter(this::contains).toList();
+    }
+
+    /** Takes bytes from the memory that a node may use beyond its limit. The result is false if they do not fit. */
+    public CompletableFuture<Boolean> takeReserve(String node, long bytes, long nowNanos) {
+        MemoryReserve reserve = full.get(node);
+        return reserve == null ? CompletableFuture.completedFuture(true) : reserve.take(bytes, nowNanos, reports);
+    }
+
+    boolean expectsRoom() {
+        return expectsRoom.getAsBoolean();
+    }
+
+    /** Returns the reason for refusing the command if this node lacks file descriptors, and null otherwise. */
+    public @Nullable OverloadedException descriptorRefusal(Command command) {
+        return lacksDescriptors.getAsBoolean() && stores(command)
+                ? new OverloadedException(
+                        "node " + self + " refuses writes for now. " + FileErrors.DESCRIPTOR_ADVICE + ".", RETRY_AFTER)
+                : null;
+    }
+
+    /**
+     * Returns the reason for refusing the command if the command turns out to add data. Returns null if the command may
+     * be sent to the shard in any case.
+     */
+    public @Nullable OverloadedException refusal(ShardRoute shard, Command command) {
+        if (full.isEmpty() || !stores(command)) {
+            return null;
+        }
+        List<String> nodes = among(shard);
+        return nodes.isEmpty() ? null : FullNode.refusal(shard.id(), nodes);
+    }
+
+    private static boolean stores(Object command) {
+        if (command instanceof TransactionCommand.PrepareSlots prepare) {
+            return prepare.parts().stream().anyMatch(part -> stores(part.batch()));
+        }
+        if (command instanceof TransactionCommand.CommitSlots commit) {
+            return commit.parts().stream().anyMatch(part -> stores(part.batch()));
+        }
+        if (command instanceof TransactionCommand.Prepare prepare) {
+            return stores(prepare.batch());
+        }
+        if (command instanceof TransactionCommand.Commit commit) {
+            return stores(commit.batch());
+        }
+        if (command instanceof Command.AtomicBatch batch) {
+            return leavesValue(batch);
+        }
+        if (command instanceof Command.Put put) {
+            // The condition ensures that such a put replaces a value that is at least as long.
+            return !(put.condition() instanceof Precondition.ValueIs old && put.value().length <= old.value().length);
+        }
+        return command instanceof Command.PutAll
+                || command instanceof Patch
+                || command instanceof CoordinationCommand.PutEphemeral
+                || command instanceof Command.Increment
+                || command instanceof Command.IncrementOrCreate;
+    }
+
+    /** Returns whether the batch writes a value that no later step of the batch deletes. */
+    private static boolean leavesValue(Command.AtomicBatch batch) {
+        Set<ByteBuffer> written = new HashSet<>();
+        for (Command.Step step : batch.steps()) {
+            if (stores(step) && Growth.counts(step.key())) {
+                written.add(ByteBuffer.wrap(step.key()));
+            } else if (step instanceof Command.Delete delete && delete.condition() instanceof Precondition.Always) {
+                written.remove(ByteBuffer.wrap(step.key()));
+            }
+        }
+        return !written.isEmpty();
+    }
+}

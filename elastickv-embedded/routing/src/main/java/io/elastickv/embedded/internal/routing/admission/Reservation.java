@@ -1,0 +1,44 @@
+package io.elastickv.embedded.internal.routing.admission;
+
+import io.elastickv.api.ElastickvException;
+import io.elastickv.embedded.internal.routing.Completion;
+import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.routing.ShardOperation;
+
+/**
+ * Capacity that is reserved in the node's {@link Admission} for a call that sends several commands. The commands
+ * themselves are then sent as {@link Router#ALWAYS_ADMITTED}.
+ *
+ * <p>The node limits the number and total size of its operations in flight. A transaction must reserve its share of
+ * this capacity for all its commands at once. Otherwise the transaction could deadlock: it could hold locks and wait
+ * for more capacity, while requests that wait for those locks occupy all the capacity.
+ */
+public final class Reservation extends ShardOperation {
+    private final Completion<Runnable> completion;
+
+    private Reservation(long startNanos, long deadlineNanos, Completion<Runnable> completion) {
+        super(NO_SLOT, startNanos, deadlineNanos);
+        this.completion = completion;
+    }
+
+    /** Reserves capacity for one operation, and completes with the action that releases the capacity. */
+    public static void take(
+            Router router, boolean patient, int bytes, long deadlineNanos, Completion<Runnable> completion) {
+        Admission admission = router.admission();
+        Reservation reservation = new Reservation(router.scheduler().nanoTime(), deadlineNanos, completion);
+        reservation.patient = patient;
+        Runnable admitted = () -> completion.success(() -> admission.release(reservation));
+        if (admission.take(reservation, bytes)) {
+            admitted.run();
+        } else if (patient) {
+            admission.await(reservation, bytes, admitted);
+        } else {
+            reservation.fail(admission.refusal());
+        }
+    }
+
+    @Override
+    public void fail(ElastickvException failure) {
+        completion.failure(failure);
+    }
+}

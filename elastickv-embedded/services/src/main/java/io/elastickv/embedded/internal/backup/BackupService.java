@@ -1,0 +1,295 @@
+package io.elastickv.embedded.internal.backup;
+
+import io.elastickv.api.BackupInfo;
+import io.elastickv.api.Backups;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ImportMode;
+import io.elastickv.api.ImportResult;
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.backup.file.BackupContents;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.files.NodeFiles;
+import io.elastickv.embedded.internal.routing.table.RouteTable;
+import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import io.elastickv.embedded.internal.shared.ConfiguredPaths;
+import io.elastickv.embedded.internal.shared.HiddenKeys;
+import io.elastickv.embedded.internal.transport.rpc.Rpc;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Implements {@link Backups} for a node, and serves the export requests that other nodes send to this node's replicas.
+ * Thread-safe.
+ */
+public final class BackupService implements Backups, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(BackupService.class);
+
+    /**
+     * The disk space that exports must leave free. The space holds two segments of the Raft log. The node can therefore
+     * keep writing its log while the operator is notified that the disk is full.
+     */
+    private static final long RESERVE_BYTES = 128L << 20;
+
+    private static final long MAX_TIMEOUT_DAYS = 365;
+
+    /**
+     * The parts of the node that the service uses.
+     *
+     * @param name the name of the node
+     * @param routes supplies the route table, or null until the cluster has formed
+     * @param clusterId supplies the cluster ID, which is empty until the cluster has formed
+     * @param shards looks up this node's replica of a shard
+     * @param dataDirectory the node's data directory, or null if the node stores no data
+     */
+    public record Node(
+            String name,
+            Rpc rpc,
+            Supplier<@Nullable RouteTable> routes,
+            Supplier<String> clusterId,
+            Store store,
+            ClusterVersion version,
+            IntFunction<@Nullable ExportableShard> shards,
+            @Nullable Path dataDirectory,
+            LongSupplier wallMillis) {}
+
+    private final Node node;
+    private final NodeFiles files = NodeFiles.system();
+    private final ThreadPoolExecutor writer;
+    private final @Nullable ExportServer server;
+    private final ScanDirectories scans;
+    private volatile boolean closed;
+
+    /** Creates the service. If the node stores data, the service immediately starts to serve other nodes. */
+    public BackupService(Node node) {
+        this.node = node;
+        this.writer = new ThreadPoolExecutor(1, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
+            Thread thread = new Thread(task, "elastickv-" + node.name + "-backup-0");
+            thread.setDaemon(true);
+            return thread;
+        });
+        writer.allowCoreThreadTimeOut(true);
+        Path data = node.dataDirectory;
+        scans = new ScanDirectories(
+                data == null ? null : data.resolve("export"), Path.of(System.getProperty("java.io.tmpdir")));
+        if (data == null) {
+            server = null;
+        } else {
+            server = new ExportServer(
+                    node.shards,
+                    new ShardExport.SpoolContext(
+                            files, data.resolve("export"), writer, () -> usableBytes(data), RESERVE_BYTES));
+            server.deleteLeftovers();
+            server.register(node.rpc::register);
+        }
+    }
+
+    private static long usableBytes(Path directory) {
+        try {
+            return Files.getFileStore(directory).getUsableSpace();
+        } catch (IOException e) {
+            // The free space is unknown, so assume that there is enough. If the disk is full, a write will fail.
+            return Long.MAX_VALUE;
+        }
+    }
+
+    @Override
+    public BackupInfo exportTo(Path file, Duration timeout) {
+        return exportTo(file, timeout, progress -> {});
+    }
+
+    @Override
+    public BackupInfo exportTo(Path file, Duration timeout, Consumer<Progress> listener) {
+        Objects.requireNonNull(listener, "listener");
+        Path target = resolve(file);
+        BackupInfo info = export(target, Bytes.empty(), timeout, listener);
+        LOG.info("exported {} entries of {} shards to {}", info.entries(), info.shards(), target);
+        return info;
+    }
+
+    private static Path resolve(Path file) {
+        try {
+            return ConfiguredPaths.resolve("file", Objects.requireNonNull(file, "file"))
+                    .toAbsolutePath();
+        } catch (IllegalArgumentException e) {
+            throw new InvalidRequestException(
+                    InvalidRequestException.Reason.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private BackupInfo export(Path file, Bytes prefix, Duration timeout, Consumer<Progress> listener) {
+        long deadlineNanos = deadline(timeout);
+        RouteTable first = awaitRoutes(deadlineNanos);
+        return new Exporter(new LeaderCalls(node.rpc::call), files, node.wallMillis, System::nanoTime, this::pause)
+                .reportingTo(listener)
+                .export(file, prefix, node.clusterId.get(), () -> presentShards(first), deadlineNanos);
+    }
+
+    private List<ShardRoute> presentShards(RouteTable first) {
+        RouteTable present = node.routes.get();
+        return (present == null ? first : present).shards();
+    }
+
+    private void pause(long millis) throws InterruptedException, ExportFailedException {
+        if (closed) {
+            throw new ExportFailedException("node " + node.name + " is closed");
+        }
+        TimeUnit.MILLISECONDS.sleep(millis);
+    }
+
+    @Override
+    public ImportResult importFrom(Path file, ImportMode mode, Duration timeout) {
+        return importFrom(file, mode, timeout, progress -> {});
+    }
+
+    @Override
+    public ImportResult importFrom(Path file, ImportMode mode, Duration timeout, Consumer<Progress> listener) {
+        Objects.requireNonNull(listener, "listener");
+        Objects.requireNonNull(file, "file");
+        Objects.requireNonNull(mode, "mode");
+        TokenFloor tokens = new TokenFloor(node.store, node.version, node.wallMillis);
+        return new Importer(files, node.store, tokens, () -> closed)
+                .run(resolve(file), mode, deadline(timeout), listener);
+    }
+
+    @Override
+    public BackupInfo verify(Path file) {
+        return Importer.verify(files, resolve(file));
+    }
+
+    @Override
+    public void scan(Bytes prefix, Duration timeout, BiConsumer<Bytes, Bytes> visitor) {
+        try {
+            Path directory = scans.create(hasRoomForScan());
+            Path file = directory.resolve("export");
+            try {
+                export(
+                        file,
+                        node.version.isActive(ClusterFeature.EXPORT_BY_PREFIX) ? prefix : Bytes.empty(),
+                        timeout,
+                        progress -> {});
+                Set<Bytes> shown = new HashSet<>();
+                new BackupContents(files, file).forEach((key, value, expiresAtMillis) -> {
+                    if (!HiddenKeys.isHidden(key)
+                            && ReservedKeys.startsWith(key, UnsafeBytes.array(prefix))
+                            && shown.add(UnsafeBytes.wrap(key))) {
+                        visitor.accept(UnsafeBytes.wrap(key), UnsafeBytes.wrap(value));
+                    }
+                });
+            } finally {
+                ScanDirectories.delete(directory);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(
+                    "cannot use the temporary file that a consistent scan"
+                            + " needs; free space in the data directory, or set java.io.tmpdir to a writable directory",
+                    e);
+        }
+    }
+
+    /**
+     * Returns whether the disk has room for the temporary file of a scan. The file's size is not known in advance, so
+     * this method assumes that the file is as large as the maximum heap. The heap is a useful bound, because a scan
+     * produces a snapshot of a map, and that snapshot has to fit into the heap.
+     */
+    private boolean hasRoomForScan() {
+        Path data = node.dataDirectory;
+        return data != null
+                && usableBytes(data) - RESERVE_BYTES >= Runtime.getRuntime().maxMemory();
+    }
+
+    private static long deadline(Duration timeout) {
+        if (timeout.isNegative() || timeout.isZero()) {
+            throw new IllegalArgumentException("timeout = " + timeout + ": must be positive");
+        }
+        // Cap the timeout at a year, which is effectively unlimited and cannot overflow when it is added to the clock.
+        return System.nanoTime()
+                + (timeout.toDays() > MAX_TIMEOUT_DAYS ? TimeUnit.DAYS.toNanos(MAX_TIMEOUT_DAYS) : timeout.toNanos());
+    }
+
+    private RouteTable awaitRoutes(long deadlineNanos) {
+        RouteTable routes = node.routes.get();
+        while (routes == null) {
+            if (closed) {
+                throw new UnavailableException("node " + node.name + " is closed");
+            }
+            if (System.nanoTime() - deadlineNanos >= 0) {
+                throw new UnavailableException(
+                        "node " + node.name + ": the cluster has not formed or was not reached before the timeout");
+            }
+            try {
+                TimeUnit.MILLISECONDS.sleep(10);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new UnavailableException("node " + node.name + ": the thread was interrupted", e);
+            }
+            routes = node.routes.get();
+        }
+        return routes;
+    }
+
+    /** Ends exports that have received no request for a while. Call this method about once per second. */
+    public void expire() {
+        if (server != null) {
+            server.expire(System.nanoTime());
+        }
+    }
+
+    /**
+     * Returns whether an export is reading the shard's state or is about to read it. In that case a checkpoint of the
+     * shard should wait.
+     */
+    public boolean isReserved(int shard) {
+        return server != null && server.isReserved(shard);
+    }
+
+    /** Ends the exports in progress. Call this method before the replicas are closed. Idempotent. */
+    @Override
+    public void close() {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        if (server != null) {
+            server.close();
+        }
+    }
+
+    /**
+     * Stops the writer thread and waits for it. Call this method after the event loops have stopped submitting tasks,
+     * and before the replicas' memory is freed.
+     */
+    public void awaitEnd() {
+        writer.shutdown();
+        try {
+            if (!writer.awaitTermination(5, TimeUnit.SECONDS)) {
+                writer.shutdownNow();
+            }
+        } catch (InterruptedException e) {
+            writer.shutdownNow();
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,175 @@
+package io.elastickv.embedded.internal.backup;
+
+import io.elastickv.api.AsyncKeyValueStore;
+import io.elastickv.api.NotAppliedException;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.common.Backoff;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs writes concurrently, with a limit on the number and the total size of the writes in flight. A failed write is
+ * retried until the deadline, so every write must be safe to apply twice. {@link #add} and {@link #awaitAll} must be
+ * called from a single thread.
+ */
+final class RepeatedWrites {
+
+    private static final int MAX_WRITES = 256;
+    private static final long MAX_BYTES = 16L << 20;
+    private static final Duration ATTEMPT = Duration.ofSeconds(10);
+
+    /**
+     * Starts a write of one or more key-value entries. The future's result is the number of those entries whose expiry
+     * time had already passed.
+     */
+    interface Write extends Function<AsyncKeyValueStore, CompletableFuture<Integer>> {}
+
+    private final AsyncKeyValueStore store;
+    private final long deadlineNanos;
+    private final BooleanSupplier nodeClosed;
+
+    // Guarded by this.
+    private int writes;
+    private long bytes;
+    private long entriesDone;
+    private long expired;
+    private boolean unknown;
+    private boolean acknowledged;
+    private boolean stopped;
+    private @Nullable RuntimeException failure;
+
+    /**
+     * Creates an instance with no writes in flight.
+     *
+     * @param nodeClosed reports whether the node is closed, in which case writes are not retried
+     */
+    RepeatedWrites(AsyncKeyValueStore store, long deadlineNanos, BooleanSupplier nodeClosed) {
+        this.store = store;
+        this.nodeClosed = nodeClosed;
+        this.deadlineNanos = deadlineNanos;
+    }
+
+    /**
+     * Starts a write, first blocking until the limits allow it.
+     *
+     * @throws RuntimeException the exception of a write that has failed permanently
+     */
+    void add(int entries, int writeBytes, Write write) {
+        synchronized (this) {
+            awaitUntil(MAX_WRITES - 1, Math.max(0, MAX_BYTES - writeBytes));
+            writes++;
+            bytes += writeBytes;
+        }
+        attempt(entries, writeBytes, write);
+    }
+
+    /**
+     * Waits until all writes have completed.
+     *
+     * @throws RuntimeException the exception of a write that has failed permanently
+     */
+    synchronized void awaitAll() {
+        awaitUntil(0, 0);
+    }
+
+    /** Returns whether any entry may have been written. The result is reliable only after {@link #stop}. */
+    synchronized boolean mayHaveWritten() {
+        return unknown || acknowledged;
+    }
+
+    /** Returns the number of acknowledged entries. */
+    synchronized long entriesDone() {
+        return entriesDone;
+    }
+
+    /** Returns the number of acknowledged entries that had already expired. */
+    synchronized long expired() {
+        return expired;
+    }
+
+    /** Stops retrying and waits for the attempts in flight, each of which has a timeout. */
+    synchronized void stop() {
+        stopped = true;
+        boolean interrupted = false;
+        while (writes > 0) {
+            try {
+                wait();
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private synchronized void awaitUntil(int mostWrites, long mostBytes) {
+        boolean interrupted = false;
+        while (failure == null && !interrupted && (writes > mostWrites || bytes > mostBytes)) {
+            try {
+                wait();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                interrupted = true;
+            }
+        }
+        if (failure != null) {
+            throw failure;
+        }
+        if (interrupted) {
+            throw new UnavailableException("the thread was interrupted");
+        }
+    }
+
+    private void attempt(int entries, int writeBytes, Write write) {
+        Duration left = Duration.ofNanos(Math.max(1_000_000, deadlineNanos - System.nanoTime()));
+        CompletableFuture<Integer> unused = write.apply(store.withTimeout(left.compareTo(ATTEMPT) < 0 ? left : ATTEMPT))
+                .whenComplete((expiredEntries, thrown) -> {
+                    if (thrown == null) {
+                        done(entries, writeBytes, expiredEntries);
+                    } else {
+                        failed(entries, writeBytes, write, thrown);
+                    }
+                });
+    }
+
+    private synchronized void done(int entries, int writeBytes, int expiredEntries) {
+        acknowledged = true;
+        entriesDone += entries;
+        expired += expiredEntries;
+        writes--;
+        bytes -= writeBytes;
+        notifyAll();
+    }
+
+    private void failed(int entries, int writeBytes, Write write, Throwable thrown) {
+        Throwable cause =
+                thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
+        long pauseMillis = cause instanceof OverloadedException overloaded
+                ? Math.max(1, overloaded.retryAfter().toMillis())
+                : Backoff.STANDARD.firstMillis();
+        synchronized (this) {
+            unknown |= !(cause instanceof NotAppliedException);
+            if (stopped
+                    || nodeClosed.getAsBoolean()
+                    || Importer.isFinal(cause)
+                    || System.nanoTime() - deadlineNanos >= 0) {
+                if (failure == null) {
+                    failure = cause instanceof RuntimeException known ? known : new IllegalStateException(cause);
+                }
+                writes--;
+                bytes -= writeBytes;
+                notifyAll();
+                return;
+            }
+        }
+        CompletableFuture.delayedExecutor(pauseMillis, TimeUnit.MILLISECONDS)
+                .execute(() -> attempt(entries, writeBytes, write));
+    }
+}

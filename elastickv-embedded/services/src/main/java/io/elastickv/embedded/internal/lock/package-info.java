@@ -1,0 +1,5 @@
+/** The calling node's side of locks, semaphores, latches, elections and ephemeral entries (ADR 0032). */
+@NullMarked
+package io.elastickv.embedded.internal.lock;
+
+import org.jspecify.annotations.NullMarked;

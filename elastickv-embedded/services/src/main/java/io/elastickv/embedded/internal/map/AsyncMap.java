@@ -1,0 +1,304 @@
+package io.elastickv.embedded.internal.map;
+
+import io.elastickv.api.AsyncDistributedMap;
+import io.elastickv.api.AsyncKeyValueStore;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Condition;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.Expiry;
+import io.elastickv.api.ExpiryCondition;
+import io.elastickv.api.Functions;
+import io.elastickv.api.OutcomeUnknownException;
+import io.elastickv.api.PutOptions;
+import io.elastickv.api.Versioned;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.api.WriteResult;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.call.ApiMapping;
+import io.elastickv.embedded.internal.command.query.SlotQuery.Entries.Detail;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.transaction.CallExecutor;
+import io.elastickv.embedded.internal.transaction.KeyEntry;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Implements the operations of a map with futures. The blocking {@link StoreMap} runs the same code on the caller's
+ * thread.
+ */
+final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
+    private static final int PUTS_AT_A_TIME = 256;
+    private static final int BYTES_AT_A_TIME = 1 << 20;
+
+    private final StoreMap<K, V> map;
+    private final MapFormat<K, V> format;
+    private final Store store;
+    private final AsyncKeyValueStore raw;
+    private final CallExecutor queues;
+    private final Executor functions;
+    private final boolean blocking;
+
+    /**
+     * @param functions runs the application's function for an update such as {@code compute}, if the update had to
+     *     queue behind other updates of the same key
+     * @param blocking whether this instance implements a call of the blocking view
+     */
+    AsyncMap(StoreMap<K, V> map, Store store, CallExecutor queues, Executor functions, boolean blocking) {
+        this.queues = queues;
+        this.functions = functions;
+        this.blocking = blocking;
+        this.map = map;
+        this.format = map.format();
+        this.store = store;
+        this.raw = store.async();
+    }
+
+    @Override
+    public DistributedMap<K, V> blocking() {
+        return map;
+    }
+
+    @Override
+    public CompletableFuture<Optional<V>> get(K key) {
+        return getVersioned(key).thenApply(found -> found.map(Versioned::value));
+    }
+
+    @Override
+    public CompletableFuture<Optional<Versioned<V>>> getVersioned(K key) {
+        return onKey(
+                key,
+                at -> raw.get(at)
+                        .thenApply(found -> found.map(stored -> new Versioned<>(
+                                format.value(at, stored.value()), stored.version(), stored.expiresAt()))));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> containsKey(K key) {
+        return onKey(key, raw::metadata).thenApply(Optional::isPresent);
+    }
+
+    @Override
+    public CompletableFuture<Map<K, V>> getAll(Collection<? extends K> keys) {
+        return Futures.guarded(() -> raw.getAll(storeKeys(keys))).thenApply(found -> {
+            Map<K, V> values = new LinkedHashMap<>();
+            found.values().forEach((at, stored) -> values.put(format.key(at), format.value(at, stored.value())));
+            return values;
+        });
+    }
+
+    @Override
+    public CompletableFuture<Long> put(K key, V value) {
+        return onKey(key, at -> write(at, value, plain())).thenApply(WriteResult::version);
+    }
+
+    @Override
+    public CompletableFuture<Void> putAll(Map<? extends K, ? extends V> entries) {
+        return Futures.guarded(() -> {
+            List<Map.Entry<Bytes, Bytes>> encoded = new ArrayList<>();
+            entries.forEach((key, value) -> encoded.add(Map.entry(format.storeKey(key), format.encode(value))));
+            encoded.forEach(entry -> {
+                ApiMapping.checkKey(entry.getKey());
+                ApiMapping.checkValue(entry.getValue());
+            });
+            return putFrom(encoded, 0).exceptionally(AsyncMap::partly).thenRun(() -> {});
+        });
+    }
+
+    @Override
+    public CompletableFuture<Boolean> putIfAbsent(K key, V value) {
+        return compareAndSet(key, 0, value);
+    }
+
+    @Override
+    public CompletableFuture<Optional<V>> getAndPut(K key, V value) {
+        return onKey(
+                key,
+                at -> write(at, value, plain().returnPrevious()).thenApply(result -> decode(at, result.previous())));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> compareAndSet(K key, long expectedVersion, V value) {
+        return onKey(key, at -> write(at, value, ifVersion(expectedVersion))).thenApply(WriteResult::applied);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> remove(K key) {
+        return onKey(key, raw::delete);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> compareAndRemove(K key, long expectedVersion) {
+        return onKey(key, at -> raw.delete(at, Condition.versionIs(expectedVersion)))
+                .thenApply(WriteResult::applied);
+    }
+
+    @Override
+    public CompletableFuture<Optional<V>> getAndRemove(K key) {
+        return onKey(key, at -> raw.getAndDelete(at).thenApply(before -> decode(at, before)));
+    }
+
+    @Override
+    public CompletableFuture<Long> removeAll(Collection<? extends K> keys) {
+        return Futures.guarded(() -> raw.deleteAll(storeKeys(keys)));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> expire(K key, Expiry expiry) {
+        return onKey(key, at -> raw.expire(at, expiry, ExpiryCondition.ALWAYS));
+    }
+
+    @Override
+    public CompletableFuture<Optional<V>> compute(K key, BiFunction<? super K, @Nullable V, @Nullable V> function) {
+        return onKey(key, at -> update(at, old -> Optional.ofNullable(function.apply(key, old.orElse(null)))));
+    }
+
+    @Override
+    public CompletableFuture<V> computeIfAbsent(K key, Function<? super K, ? extends V> function) {
+        return get(key).thenCompose(found -> {
+            if (found.isPresent()) {
+                return CompletableFuture.completedFuture(found.get());
+            }
+            Bytes at = format.storeKey(key);
+            V made = function.apply(key);
+            return write(at, made, ifVersion(0).returnPrevious())
+                    .thenApply(result -> decode(at, result.previous()).orElse(made));
+        });
+    }
+
+    @Override
+    public CompletableFuture<Optional<V>> merge(
+            K key, V value, BiFunction<? super V, ? super V, @Nullable V> function) {
+        return onKey(
+                key,
+                at -> update(
+                        at,
+                        old -> old.isEmpty()
+                                ? Optional.of(value)
+                                : Optional.ofNullable(function.apply(old.get(), value))));
+    }
+
+    @Override
+    public CompletableFuture<Long> size() {
+        return new MapPages(store, format.prefix).count();
+    }
+
+    @Override
+    public CompletableFuture<Void> clear() {
+        return new MapPages(store, format.prefix)
+                .sum(Detail.KEYS, page -> raw.deleteAll(page.entries().keySet()))
+                .exceptionally(AsyncMap::partly)
+                .thenRun(() -> {});
+    }
+
+    private <T> CompletableFuture<T> onKey(K key, Function<Bytes, CompletableFuture<T>> call) {
+        return Futures.guarded(() -> call.apply(format.storeKey(key)));
+    }
+
+    private List<Bytes> storeKeys(Collection<? extends K> keys) {
+        return keys.stream().map(format::storeKey).toList();
+    }
+
+    private Optional<V> decode(Bytes at, Optional<VersionedValue> found) {
+        return found.map(stored -> format.value(at, stored.value()));
+    }
+
+    private PutOptions plain() {
+        return PutOptions.defaults().expiry(map.expiryOr(Expiry.never()));
+    }
+
+    private PutOptions ifVersion(long version) {
+        return PutOptions.defaults().when(Condition.versionIs(version)).expiry(map.expiryOr(Expiry.keep()));
+    }
+
+    private CompletableFuture<WriteResult> write(Bytes at, V value, PutOptions options) {
+        return map.bounded(store, 1, raw.put(at, format.encode(value), options));
+    }
+
+    private CompletableFuture<Long> putFrom(List<Map.Entry<Bytes, Bytes>> entries, int from) {
+        List<CompletableFuture<WriteResult>> puts = new ArrayList<>();
+        for (long bytes = 0;
+                from + puts.size() < entries.size() && puts.size() < PUTS_AT_A_TIME && bytes < BYTES_AT_A_TIME; ) {
+            Map.Entry<Bytes, Bytes> entry = entries.get(from + puts.size());
+            puts.add(raw.put(entry.getKey(), entry.getValue(), plain()));
+            bytes += entry.getValue().length();
+        }
+        return puts.isEmpty()
+                ? CompletableFuture.completedFuture((long) from)
+                : map.bounded(store, puts.size(), Futures.all(puts.stream()))
+                        .thenCompose(done -> putFrom(entries, from + done.size()));
+    }
+
+    private static Long partly(Throwable failure) {
+        Throwable cause = Futures.cause(failure);
+        throw new OutcomeUnknownException(
+                "The operation failed and may have been applied to some entries: " + cause.getMessage(), cause);
+    }
+
+    /**
+     * Applies a function to a key's value. Updates that contend for a key on this node wait in a queue and run one
+     * after another. If the key's queue is in use, this update joins it.
+     *
+     * <p>If no other update is queued for the key, the update first runs outside the queue, so that a slow function
+     * does not delay other callers. The new value is written only if the key has not changed since it was read. If the
+     * key has changed, the update joins the queue and runs again.
+     */
+    private CompletableFuture<Optional<V>> update(Bytes at, UnaryOperator<Optional<V>> function) {
+        long deadlineNanos = store.deadlineNanos();
+        CompletableFuture<Optional<V>> result = new CompletableFuture<>();
+        Supplier<CompletableFuture<Optional<V>>> inTurn = () -> {
+            CompletableFuture<Optional<V>> queued = queues.call(
+                    store.until(deadlineNanos),
+                    List.of(at),
+                    transaction -> apply(new KeyEntry(transaction, at), function),
+                    functions,
+                    blocking);
+            Futures.consume(result, done -> {}, cancelled -> queued.cancel(false));
+            return queued.whenCompleteAsync((done, failure) -> {}, store::callback);
+        };
+        Futures.consume(
+                map.bounded(
+                        store,
+                        1,
+                        queues.isBusy(List.of(at)) ? inTurn.get() : attempt(at, function, deadlineNanos, inTurn)),
+                result::complete,
+                result::completeExceptionally);
+        return result;
+    }
+
+    private Optional<V> apply(Functions.Entry entry, UnaryOperator<Optional<V>> function) {
+        Optional<V> next = function.apply(entry.value().map(value -> format.value(entry.key(), value)));
+        next.ifPresentOrElse(value -> entry.set(format.encode(value), map.expiryOr(Expiry.keep())), entry::delete);
+        return next;
+    }
+
+    private CompletableFuture<Optional<V>> attempt(
+            Bytes at,
+            UnaryOperator<Optional<V>> function,
+            long deadlineNanos,
+            Supplier<CompletableFuture<Optional<V>>> afterConflict) {
+        return raw.get(at).thenCompose(found -> {
+            Optional<V> next = function.apply(decode(at, found));
+            if (next.isEmpty() && found.isEmpty()) {
+                return CompletableFuture.completedFuture(next);
+            }
+            PutOptions unchanged = ifVersion(found.map(VersionedValue::version).orElse(0L));
+            AsyncKeyValueStore inTime = store.until(deadlineNanos).async();
+            CompletableFuture<WriteResult> written = next.isPresent()
+                    ? inTime.put(at, format.encode(next.get()), unchanged)
+                    : inTime.delete(at, unchanged.condition());
+            return written.thenCompose(
+                    result -> result.applied() ? CompletableFuture.completedFuture(next) : afterConflict.get());
+        });
+    }
+}

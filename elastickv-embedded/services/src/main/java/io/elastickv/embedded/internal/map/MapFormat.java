@@ -1,0 +1,101 @@
+package io.elastickv.embedded.internal.map;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codec;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.client.Decoding;
+import io.elastickv.embedded.internal.client.RangeFormat;
+import io.elastickv.embedded.internal.client.call.ApiMapping;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.watch.Decoder;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.Objects;
+
+/** Converts between the entries of one map and the keys and values of the store. */
+public final class MapFormat<K, V> implements Decoder<K, V> {
+    private static final int MAX_NAME_LENGTH = 256;
+    private static final int SHOWN_KEY_BYTES = 100;
+
+    final String name;
+    final byte[] prefix;
+    private final Codec<K> keys;
+    private final Codec<V> values;
+
+    public MapFormat(String name, Codec<K> keys, Codec<V> values) {
+        if (name.isEmpty() || name.length() > MAX_NAME_LENGTH) {
+            throw ApiMapping.invalid("The map name has " + name.length() + " characters. Use a name of 1 to "
+                    + MAX_NAME_LENGTH + " characters.");
+        }
+        this.name = name;
+        this.prefix = ReservedKeys.mapPrefix(name);
+        this.keys = Objects.requireNonNull(keys, "keys");
+        this.values = Objects.requireNonNull(values, "values");
+    }
+
+    Bytes storeKey(K key) {
+        return withPrefix(UnsafeBytes.array(keys.encodeKey(Objects.requireNonNull(key, "key"))));
+    }
+
+    Bytes withPrefix(byte[] encoded) {
+        return UnsafeBytes.wrap(ByteBuffer.allocate(prefix.length + encoded.length)
+                .put(prefix)
+                .put(encoded)
+                .array());
+    }
+
+    /** Returns the format of the map's key ranges, provided that the key codec preserves order. */
+    RangeFormat<K, V> ordered() {
+        requireOrder(keys, "key");
+        return ranges(keys);
+    }
+
+    RangeFormat<K, V> ranges(Codec<K> bounds) {
+        return new RangeFormat<>(prefix, bounds, (at, stored) -> Map.entry(key(at), value(at, stored.value())));
+    }
+
+    /** @param role names the kind of key in the error message */
+    void requireOrder(Codec<?> codec, String role) {
+        if (!codec.preservesOrder()) {
+            String advice = codec.typeName().equals("Long")
+                    ? "Use OrderedCodecs.int64(), because Codecs.int64() stores decimal text,"
+                            + " in which 10 sorts before 9."
+                    : "Use a codec from OrderedCodecs, such as OrderedCodecs.uuid() or OrderedCodecs.record(type), or"
+                            + " override preservesOrder() in your own codec.";
+            throw ApiMapping.invalid("map " + name + ": The " + role + " codec for " + codec.typeName()
+                    + " does not preserve order, so it cannot be used for ranges. " + advice
+                    + " Entries that were written with another codec must be copied to a new map.");
+        }
+    }
+
+    public Bytes encode(V value) {
+        return values.encode(Objects.requireNonNull(value, "value"));
+    }
+
+    @Override
+    public K key(Bytes storeKey) {
+        return decode(keys, ownPart(storeKey, Integer.MAX_VALUE), "key", storeKey);
+    }
+
+    @Override
+    public V value(Bytes storeKey, Bytes value) {
+        return decode(values, value, "the value of key", storeKey);
+    }
+
+    @Override
+    public boolean wantsState() {
+        return true;
+    }
+
+    private Bytes ownPart(Bytes storeKey, int mostBytes) {
+        return Bytes.copyOf(
+                UnsafeBytes.array(storeKey), prefix.length, Math.min(mostBytes, storeKey.length() - prefix.length));
+    }
+
+    private <T> T decode(Codec<T> codec, Bytes bytes, String what, Bytes storeKey) {
+        return Decoding.decode(codec, bytes, () -> {
+            String key = ownPart(storeKey, SHOWN_KEY_BYTES).toUtf8().replaceAll("\\p{Cntrl}", "?");
+            return "map " + name + ": " + what + " '" + key + "'";
+        });
+    }
+}

@@ -1,0 +1,24 @@
+package io.elastickv.embedded.internal.map;
+
+import io.elastickv.api.Backups;
+import io.elastickv.embedded.internal.transaction.CallExecutor;
+import io.elastickv.embedded.internal.watch.ChangePolls;
+import java.util.concurrent.Executor;
+
+/**
+ * The services that all maps of a node share.
+ *
+ * @param polls polls the shards for the changes that watches deliver
+ * @param backups reads consistent snapshots of maps
+ * @param computations the queues in which computations wait after a conflict with another write
+ * @param bounds enforces the maximum sizes of bounded maps
+ * @param threads the node's own threads, which the application cannot block
+ * @param functions runs the functions of asynchronous computations that had to wait in a queue
+ */
+public record MapServices(
+        ChangePolls polls,
+        Backups backups,
+        CallExecutor computations,
+        SizeBounds bounds,
+        Executor threads,
+        Executor functions) {}

@@ -1,0 +1,413 @@
+package io.elastickv.embedded.internal.queue;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.api.OverloadedException;
+import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.common.Backoff;
+import io.elastickv.embedded.internal.common.BatchTrigger;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.queue.state.QueueAnswer;
+import io.elastickv.embedded.internal.queue.state.QueueKeys;
+import io.elastickv.embedded.internal.queue.state.QueueRequest.Action;
+import io.elastickv.embedded.internal.queue.state.QueueRequest.Enqueue;
+import io.elastickv.embedded.internal.queue.state.QueueRequest.Settlement;
+import io.elastickv.embedded.internal.queue.state.Receipt;
+import io.elastickv.embedded.internal.queue.state.StoredQueue;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Combines the operations of one node on one queue into calls of the queue function. Only one call is in flight at a
+ * time, and the operations that arrive meanwhile share the next call. An instance exists only while it has work.
+ * Thread-safe. Futures complete on any thread, but never while this object's lock is held.
+ *
+ * <p>Every call to the leader also tries to receive messages for the consumers that are waiting on this node. If the
+ * queue is empty, this class does not poll. It makes the next call for these consumers when the queue's head entry
+ * changes, for example because of an enqueue, or when the delay or the visibility timeout of a message ends.
+ */
+public final class QueueCalls {
+    /** With this many enqueues and this many settlements, a call's result stays below the limit for stored results. */
+    public static final int MAX_OPERATIONS = 512;
+
+    private static final int MAX_ENQUEUED_BYTES = 512 << 10;
+    private static final long MAX_GATHERING_NANOS = 2_000_000L;
+
+    /** A distant timer is checked again after this time, in case the leader's clock has been corrected. */
+    private static final long MAX_SLEEP_MILLIS = 60_000;
+
+    private final NodeQueues node;
+    private final Store store;
+    private final QueueKeys keys;
+
+    // Guarded by this.
+    private final Deque<PendingOperation<Enqueue, Long>> enqueues = new ArrayDeque<>();
+    private final Deque<PendingOperation<Settlement, Boolean>> settlements = new ArrayDeque<>();
+    private final Set<WaitingConsumer> waiters = new LinkedHashSet<>();
+
+    /** The waiters for which no call has confirmed yet that the queue is empty. Their timeout cannot end the wait. */
+    private final Set<WaitingConsumer> unchecked = new LinkedHashSet<>();
+
+    /** The number of waiters that have been added. */
+    private long arrivals;
+
+    private boolean mayHaveMessages;
+    private boolean skipEnqueues;
+    private boolean retired;
+
+    /** Completes when the call in flight has ended and its messages are handed over. Null if there is no call. */
+    private @Nullable CompletableFuture<Boolean> calling;
+
+    /** The failure of the latest call, or null if that call succeeded. */
+    private @Nullable Throwable lastFailure;
+
+    /** The value of {@link #arrivals} at the last failure. A waiter that arrived later gets a call of its own. */
+    private long arrivalsBeforeFailure;
+
+    /** Delays the next call briefly, until the callers that were answered last have submitted their next operations. */
+    private BatchTrigger gathering;
+
+    private volatile Runnable stopSleeping = () -> {};
+
+    QueueCalls(NodeQueues node, QueueKeys keys) {
+        this.node = node;
+        this.store = node.direct;
+        this.keys = keys;
+        this.gathering = gather(0);
+    }
+
+    private BatchTrigger gather(int operations) {
+        return new BatchTrigger(this, store::after, fired -> this::advance).expect(operations);
+    }
+
+    // The three methods that add an operation return false if this instance has retired. The caller must call advance()
+    // after adding an operation.
+
+    synchronized boolean addEnqueue(PendingOperation<Enqueue, Long> enqueue) {
+        gathering.countArrival();
+        return !retired && enqueues.add(enqueue);
+    }
+
+    synchronized boolean addSettlement(PendingOperation<Settlement, Boolean> settlement) {
+        gathering.countArrival();
+        return !retired && settlements.add(settlement);
+    }
+
+    synchronized boolean addWaiter(WaitingConsumer waiter) {
+        gathering.countArrival();
+        waiter.arrival = ++arrivals;
+        mayHaveMessages = true;
+        return !retired && waiters.add(waiter) && unchecked.add(waiter);
+    }
+
+    /** Returns a future that completes when the call in flight and the current settlements have ended in any way. */
+    synchronized CompletableFuture<Boolean> awaitCurrent() {
+        Stream<CompletableFuture<Boolean>> waiting = settlements.stream().map(PendingOperation::result);
+        return Futures.all(Stream.concat(Stream.ofNullable(calling), waiting)).handle((answers, failure) -> true);
+    }
+
+    /** Starts the timeout of a waiter that has been added. */
+    void watch(WaitingConsumer waiter) {
+        Runnable cancelTimer = store.after(Math.max(0, waiter.deadlineNanos - store.nanoTime()), () -> timeOut(waiter));
+        Runnable ended = () -> {
+            cancelTimer.run();
+            synchronized (this) {
+                waiters.remove(waiter);
+                unchecked.remove(waiter);
+            }
+            advance();
+        };
+        Futures.consume(waiter.result, deliveries -> ended.run(), failure -> ended.run());
+    }
+
+    private void timeOut(WaitingConsumer waiter) {
+        Throwable failure = store.hasEnded() ? NodeQueues.closed() : null;
+        synchronized (this) {
+            if (failure == null && unchecked.contains(waiter)) {
+                failure = waiter.arrival <= arrivalsBeforeFailure ? lastFailure : null;
+                if (failure == null) {
+                    waiter.overdue = true;
+                    return;
+                }
+            }
+        }
+        if (failure == null) {
+            waiter.result.complete(List.of());
+        } else {
+            waiter.result.completeExceptionally(failure);
+        }
+    }
+
+    /** Starts the next call if one is needed and none is in flight. Retires this instance if it has no work left. */
+    void advance() {
+        List<CompletableFuture<?>> late = new ArrayList<>();
+        CombinedCall call;
+        BatchTrigger gathered;
+        boolean idle;
+        synchronized (this) {
+            if (calling != null || retired || gathering.isWaiting()) {
+                return;
+            }
+            gathered = gathering;
+            call = nextCall(late);
+            calling = call == null ? null : new CompletableFuture<>();
+            idle = call == null && waiters.isEmpty();
+            retired = idle;
+            if (idle) {
+                node.forget(keys, this);
+            }
+        }
+        late.forEach(result -> result.completeExceptionally(new UnavailableException("queue " + keys.name
+                + ": the operation had no effect. It timed out behind earlier operations, because the queue's shard is"
+                + " slow or unavailable.")));
+        if (call != null) {
+            gathered.fire(); // Only cancels the timer, because a call is now in flight.
+            send(call);
+        } else if (idle) {
+            stopSleeping.run();
+        }
+    }
+
+    /** Collects the next call. Operations that are too close to their deadline are moved to {@code late} instead. */
+    private @Nullable CombinedCall nextCall(List<CompletableFuture<?>> late) {
+        long nowNanos = store.nanoTime();
+        long timeoutNanos = store.timeout().toNanos();
+        long deadlineNanos = nowNanos + timeoutNanos;
+        for (Deque<? extends PendingOperation<?, ?>> pending : List.of(enqueues, settlements)) {
+            while (!pending.isEmpty() && pending.getFirst().deadlineNanos() - nowNanos < timeoutNanos / 10) {
+                late.add(pending.removeFirst().result());
+            }
+            if (!pending.isEmpty() && pending.getFirst().deadlineNanos() - deadlineNanos < 0) {
+                deadlineNanos = pending.getFirst().deadlineNanos();
+            }
+        }
+        if (enqueues.isEmpty() && settlements.isEmpty() && (waiters.isEmpty() || !mayHaveMessages)) {
+            return null;
+        }
+        // All operations in one call share the call's deadline, which is the earliest of their own deadlines. An
+        // operation whose own deadline is much later is left for another call, because this call could otherwise make
+        // the operation time out far too early.
+        long latestNanos = deadlineNanos + timeoutNanos / 4;
+        CombinedCall call = new CombinedCall(
+                skipEnqueues
+                        ? List.of()
+                        : take(
+                                enqueues,
+                                latestNanos,
+                                enqueue -> enqueue.message().length()),
+                take(settlements, latestNanos, settlement -> 0),
+                waiters.stream()
+                        .filter(waiter -> !waiter.result.isDone())
+                        .limit(StoredQueue.MAX_DELIVERIES_PER_CALL)
+                        .toList(),
+                arrivals,
+                nowNanos,
+                deadlineNanos);
+        skipEnqueues = false;
+        mayHaveMessages = false;
+        return call;
+    }
+
+    private static <O, R> List<PendingOperation<O, R>> take(
+            Deque<PendingOperation<O, R>> pending, long latestNanos, ToIntFunction<O> size) {
+        List<PendingOperation<O, R>> taken = new ArrayList<>();
+        long bytes = 0;
+        while (!pending.isEmpty()
+                && taken.size() < MAX_OPERATIONS
+                && bytes < MAX_ENQUEUED_BYTES
+                && pending.getFirst().deadlineNanos() - latestNanos <= 0) {
+            bytes += size.applyAsInt(pending.getFirst().operation());
+            taken.add(pending.removeFirst());
+        }
+        return taken;
+    }
+
+    private void send(CombinedCall call) {
+        Futures.consume(
+                node.call(keys, call.request(), call.deadlineNanos()),
+                answer -> answered(call, answer),
+                failure -> failed(call, failure));
+    }
+
+    private void answered(CombinedCall call, QueueAnswer answer) {
+        synchronized (this) {
+            lastFailure = null;
+            gathering = gather(call.enqueues().size()
+                    + call.settlements().size()
+                    + answer.deliveries().size());
+        }
+        for (int i = 0; i < call.enqueues().size(); i++) {
+            call.enqueues().get(i).result().complete(answer.ids().get(i));
+        }
+        for (int i = 0; i < call.settlements().size(); i++) {
+            call.settlements().get(i).result().complete(answer.settled().get(i));
+        }
+        List<Receipt> receipts =
+                answer.deliveries().stream().flatMap(List::stream).toList();
+        long visibilityMillis = call.waiters().stream()
+                .mapToLong(waiter -> waiter.demand.visibilityMillis())
+                .min()
+                .orElse(0);
+        Futures.consume(
+                Futures.guarded(() -> MessageReader.read(
+                        store,
+                        keys,
+                        receipts.stream().map(Receipt::id).toList(),
+                        call.beganNanos() + TimeUnit.MILLISECONDS.toNanos(visibilityMillis))),
+                messages -> {
+                    for (int i = 0; i < answer.deliveries().size(); i++) {
+                        call.waiters().get(i).callBeganNanos = call.beganNanos();
+                        handOver(call.waiters().get(i), answer.deliveries().get(i), messages);
+                    }
+                    continueWaiting(call, answer.empty());
+                    endCall(call, !call.wakesThreads(answer));
+                },
+                failure -> {
+                    receipts.forEach(receipt -> node.settleInBackground(keys, Action.RETURN, receipt));
+                    pauseWaiters(failure);
+                    endCall(call, false);
+                });
+    }
+
+    private void handOver(WaitingConsumer waiter, List<Receipt> receipts, Map<Long, Bytes> messages) {
+        List<QueueDelivery> deliveries = new ArrayList<>();
+        for (Receipt receipt : receipts) {
+            Bytes message = messages.get(receipt.id());
+            if (message != null) {
+                deliveries.add(new QueueDelivery(receipt, message));
+            } else {
+                // The message has been deleted since the call. Remove its timer, in case the timer still exists.
+                node.settleInBackground(keys, Action.ACKNOWLEDGE, receipt);
+            }
+        }
+        if (!deliveries.isEmpty() && !waiter.result.complete(deliveries)) {
+            deliveries.forEach(delivery -> node.settleInBackground(keys, Action.RETURN, delivery.receipt()));
+        }
+    }
+
+    /** Decides when the next call for the remaining waiters is made. */
+    private void continueWaiting(CombinedCall call, QueueAnswer.@Nullable Empty empty) {
+        List<WaitingConsumer> overdue = new ArrayList<>();
+        boolean sleep;
+        synchronized (this) {
+            // Every call serves the waiters. If other operations need a call anyway, there is no need to sleep.
+            mayHaveMessages |= empty == null || !enqueues.isEmpty() || !settlements.isEmpty();
+            for (Iterator<WaitingConsumer> each = unchecked.iterator(); empty != null && each.hasNext(); ) {
+                WaitingConsumer waiter = each.next();
+                if (waiter.arrival > call.lastArrival()) {
+                    break;
+                }
+                each.remove();
+                if (waiter.overdue) {
+                    overdue.add(waiter);
+                }
+            }
+            sleep = !mayHaveMessages && waiters.size() > overdue.size();
+        }
+        overdue.forEach(waiter -> waiter.result.complete(List.of()));
+        stopSleeping.run();
+        if (sleep && empty != null) {
+            sleep(empty);
+        }
+    }
+
+    private void sleep(QueueAnswer.Empty empty) {
+        long sleepNanos = TimeUnit.MILLISECONDS.toNanos(Math.min(MAX_SLEEP_MILLIS, empty.dueInMillis()));
+        Runnable cancelTimer = sleepNanos == 0 ? () -> {} : store.after(sleepNanos, this::wake);
+        CompletableFuture<@Nullable Void> change = node.internals.awaitChange(keys.head, empty.headVersion());
+        stopSleeping = () -> {
+            cancelTimer.run();
+            change.cancel(false);
+        };
+        Futures.ignore(
+                change.whenComplete((changed, failure) -> {
+                            if (!change.isCancelled()) {
+                                wake();
+                            }
+                        })
+                        .exceptionally(failure -> null),
+                "waking the consumers of a queue");
+    }
+
+    private void wake() {
+        synchronized (this) {
+            mayHaveMessages = true;
+        }
+        advance();
+    }
+
+    private void failed(CombinedCall call, Throwable failure) {
+        call.enqueues().forEach(enqueue -> enqueue.result().completeExceptionally(failure));
+        if (failure instanceof OverloadedException && !call.enqueues().isEmpty()) {
+            // A full node refuses new messages but accepts the other operations, so repeat those operations alone.
+            synchronized (this) {
+                for (int i = call.settlements().size() - 1; i >= 0; i--) {
+                    settlements.addFirst(call.settlements().get(i));
+                }
+                skipEnqueues = !settlements.isEmpty() || !waiters.isEmpty();
+                mayHaveMessages = true;
+            }
+        } else {
+            call.settlements().forEach(settlement -> settlement.result().completeExceptionally(failure));
+            pauseWaiters(failure);
+        }
+        endCall(call, false);
+    }
+
+    /** Fails the waiters that cannot wait for another call, and schedules that call for the other waiters. */
+    private void pauseWaiters(Throwable failure) {
+        boolean permanent = store.hasEnded() || failure instanceof InvalidRequestException;
+        List<WaitingConsumer> failing;
+        synchronized (this) {
+            lastFailure = failure;
+            arrivalsBeforeFailure = arrivals;
+            failing = permanent
+                    ? List.copyOf(waiters)
+                    : unchecked.stream().filter(waiter -> waiter.overdue).toList();
+        }
+        failing.forEach(waiter -> waiter.result.completeExceptionally(failure));
+        stopSleeping.run();
+        if (!permanent) {
+            stopSleeping = store.after(Backoff.PATIENT.firstNanos(), this::wake);
+        }
+    }
+
+    /**
+     * Starts the next call, after a short wait for the next operations of the callers that have just been answered.
+     *
+     * @param onlyCallbacks whether all answered callers continue in callbacks. Once those callbacks have run, the
+     *     callers have had their chance to submit operations, and a longer wait would only leave the queue idle.
+     */
+    private void endCall(CombinedCall call, boolean onlyCallbacks) {
+        BatchTrigger next;
+        synchronized (this) {
+            next = gathering.isWaiting() ? gathering : null;
+        }
+        if (next != null) {
+            next.fireWithin(Math.min(MAX_GATHERING_NANOS, (store.nanoTime() - call.beganNanos()) / 2));
+            if (onlyCallbacks) {
+                node.store.callback(next::fire);
+            }
+        }
+        CompletableFuture<Boolean> ended;
+        synchronized (this) {
+            ended = Objects.requireNonNull(calling);
+            calling = null;
+        }
+        advance();
+        ended.complete(true);
+    }
+}

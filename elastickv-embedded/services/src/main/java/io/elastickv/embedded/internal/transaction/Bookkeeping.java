@@ -1,0 +1,40 @@
+package io.elastickv.embedded.internal.transaction;
+
+import io.elastickv.api.KeyRange;
+import io.elastickv.api.Transaction;
+import io.elastickv.embedded.internal.client.CallbackBatcher;
+import io.elastickv.embedded.internal.client.StoreRange;
+
+/**
+ * Lets the built-in services maintain their own entries inside a transaction that a node has passed to a body or a
+ * function.
+ */
+public final class Bookkeeping {
+
+    private Bookkeeping() {}
+
+    /**
+     * Runs reads and writes that do not count toward the limits of the transaction. A service can thus add a few small
+     * entries to an operation without breaking the transactions that came close to the limits before.
+     */
+    public static void uncounted(Transaction transaction, Runnable accesses) {
+        ((DraftTransaction) transaction).uncounted(accesses);
+    }
+
+    /**
+     * Counts the keys of a range within one partition, including the effect of the uncommitted writes. The commit does
+     * not validate the count. The caller must therefore have read a key that every insertion into the range changes.
+     * The count is then an upper bound at the time of the commit.
+     */
+    public static long count(Transaction transaction, KeyRange<?, ?> range) {
+        long growth = ((DraftTransaction) transaction)
+                .uncommittedGrowth(StoreRange.inOnePartition(range).keys());
+        CallbackBatcher.beforeBlocking();
+        return range.count() + growth;
+    }
+
+    /** Returns the time by which the transaction must have ended, for requests that bypass the transaction. */
+    public static long deadlineNanos(Transaction transaction) {
+        return ((DraftTransaction) transaction).deadlineNanos();
+    }
+}

@@ -1,0 +1,39 @@
+package io.elastickv.embedded.internal.transaction;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.Expiry;
+import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.shared.Wrapper;
+import java.util.concurrent.CompletableFuture;
+
+/** The operations that a transaction needs from a typed map. */
+public interface TransactionalMap<K, V> extends DistributedMap<K, V> {
+
+    /** Returns the map as this interface, or throws if a node did not create the map. */
+    static <K, V> TransactionalMap<K, V> of(DistributedMap<K, V> map) {
+        if (Wrapper.unwrap(map) instanceof TransactionalMap<K, V> own) {
+            return own;
+        }
+        throw new IllegalArgumentException(
+                "map " + map.name() + " was not created by an Elastickv node; pass a map obtained from the node");
+    }
+
+    Bytes encodeValue(V value);
+
+    /** Decodes a stored value. The key is used only in error messages. */
+    V decodeValue(Bytes storeKey, Bytes value);
+
+    /** Returns the expiry that the map gives to its entries, or {@code otherwise} if the map has none. */
+    Expiry expiryOr(Expiry otherwise);
+
+    /**
+     * Reports writes that may have added entries, so that a map with a size limit can evict old entries. The returned
+     * future completes on the same executor as the futures of the store {@code by}.
+     *
+     * <p>The future completes with true when the map has enough room for further writes. The wait takes at most half of
+     * the time until {@code deadlineNanos}, so that the caller can still meet its deadline. If that time runs out, the
+     * future completes with false.
+     */
+    CompletableFuture<Boolean> written(Store by, int entries, long deadlineNanos);
+}

@@ -1,0 +1,5 @@
+/** Implements the subscriber's side of watches: cursors, long polls and the delivery of events (ADR 0030). */
+@NullMarked
+package io.elastickv.embedded.internal.watch;
+
+import org.jspecify.annotations.NullMarked;

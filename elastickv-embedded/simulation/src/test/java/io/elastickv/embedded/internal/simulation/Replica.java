@@ -1,0 +1,375 @@
+package io.elastickv.embedded.internal.simulation;
+
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandCodec;
+import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.Envelope;
+import io.elastickv.embedded.internal.command.ResultCodec;
+import io.elastickv.embedded.internal.command.query.Query;
+import io.elastickv.embedded.internal.command.query.QueryResult;
+import io.elastickv.embedded.internal.command.query.RangePage;
+import io.elastickv.embedded.internal.command.query.RangeQuery;
+import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
+import io.elastickv.embedded.internal.node.replica.ShardRecovery;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import io.elastickv.embedded.internal.raft.ReplicaGroup;
+import io.elastickv.embedded.internal.raft.contract.GroupListener;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots;
+import io.elastickv.embedded.internal.raft.contract.GroupTransport;
+import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
+import io.elastickv.embedded.internal.raft.contract.ReadCallback;
+import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
+import io.elastickv.embedded.internal.raft.contract.StateMachine;
+import io.elastickv.embedded.internal.raft.core.RaftCore;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.RaftMessage;
+import io.elastickv.embedded.internal.routing.ShardEndpoint;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.shard.SlotRanges;
+import io.elastickv.embedded.internal.shard.session.SessionLimits;
+import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
+import io.elastickv.embedded.internal.storage.engine.StorageOptions;
+import io.elastickv.embedded.internal.storage.memory.MemoryStore;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** A replica that is assembled as in a real node, and reports its actions to the {@link Oracle}. */
+final class Replica implements StateMachine, GroupListener {
+
+    static final StorageOptions STORAGE = new StorageOptions(16, 16, 4, 1024);
+
+    /** The number of log indexes between comparisons of the whole state. */
+    private static final int COMPARE_EVERY = 16;
+
+    final SimProcess process;
+    final int groupId;
+    final String member;
+    final CheckpointDirectory directory;
+    /** The store of a fixed shard, or null in elastic scenarios. */
+    final @Nullable ShardStore store;
+
+    final ShardStateMachine machine;
+    final ShardCheckpoints checkpoints;
+    final RaftCore core;
+    final ReplicaGroup group;
+    final ShardEndpoint endpoint;
+    private final Simulation simulation;
+
+    Replica(SimProcess process, int groupId, String member, Configuration initial, CheckpointDirectory directory) {
+        this.process = process;
+        this.groupId = groupId;
+        this.member = member;
+        this.directory = directory;
+        this.simulation = process.simulation;
+        Scenario scenario = simulation.scenario;
+        Mutation mutation = simulation.mutation;
+        SlotRanges owned = mutation.checksSlots()
+                ? scenario.slotsOf(groupId)
+                : SlotRanges.of(0, Keys.lastSlot(Keys.MAX_GROUPS - 1));
+        store = new MemoryStore(StorageKind.HEAP, STORAGE, owned.first(), owned.last(), KeySlot::of);
+        machine = new ShardStateMachine(groupId, 1, owned, store, scenario.sessionLimits);
+        ShardRecovery.Recovered recovered =
+                ShardRecovery.recover(groupId, member, initial, process.log, directory, machine, false);
+        core = mutation.core(
+                scenario.raftConfig(member),
+                mutation.restored(this, recovered.restored(), initial),
+                process.nanos(),
+                process.node.wallMillis(),
+                simulation.random.split());
+        checkpoints = new ShardCheckpoints(
+                groupId,
+                machine,
+                directory,
+                process.fetcher,
+                process::background,
+                scenario.checkpoints.retained(),
+                process.pace,
+                process.figures,
+                process::nanos);
+        GroupSnapshots snapshots = mutation.snapshots(this, checkpoints);
+        group = new ReplicaGroup(
+                process.loop(),
+                core,
+                process.log.group(groupId),
+                new Transport(),
+                this,
+                snapshots,
+                this,
+                simulation.preferredLeader(groupId),
+                recovered.start());
+        configure();
+        endpoint = new ShardEndpoint(group, machine, process.loop());
+    }
+
+    /** Creates a replica from the parts that the production shard factory has created and recovered. */
+    Replica(
+            SimProcess process,
+            int groupId,
+            String member,
+            Configuration initial,
+            CheckpointDirectory directory,
+            ShardStateMachine machine,
+            ShardCheckpoints checkpoints,
+            ShardRecovery.Recovered recovered,
+            String preferredLeader) {
+        this.process = process;
+        this.groupId = groupId;
+        this.member = member;
+        this.directory = directory;
+        this.simulation = process.simulation;
+        this.store = null;
+        this.machine = machine;
+        this.checkpoints = checkpoints;
+        Mutation mutation = simulation.mutation;
+        core = mutation.core(
+                simulation.scenario.raftConfig(member),
+                mutation.restored(this, recovered.restored(), initial),
+                process.nanos(),
+                process.node.wallMillis(),
+                simulation.random.split());
+        group = new ReplicaGroup(
+                process.loop(),
+                core,
+                process.log.group(groupId),
+                new Transport(),
+                this,
+                mutation.snapshots(this, checkpoints),
+                this,
+                preferredLeader,
+                recovered.start());
+        configure();
+        endpoint = new ShardEndpoint(group, machine, process::background);
+    }
+
+    private void configure() {
+        if (simulation.scenario.leases) {
+            group.useLeases(process::nanos);
+        }
+        if (simulation.scenario.idles) {
+            group.allowQuiescence();
+        }
+    }
+
+    /** Returns a new state machine that has applied no entries. */
+    ShardStateMachine emptyMachine() {
+        ShardStore empty = new MemoryStore(
+                StorageKind.HEAP, STORAGE, Keys.firstSlot(groupId), Keys.lastSlot(groupId), KeySlot::of);
+        SlotRanges owned = SlotRanges.of(Keys.firstSlot(groupId), Keys.lastSlot(groupId));
+        return new ShardStateMachine(groupId, 1, owned, empty, simulation.scenario.sessionLimits);
+    }
+
+    private final class Transport implements GroupTransport {
+        @Override
+        public void send(String peer, int ofGroup, RaftMessage message) {
+            transmit(peer, ofGroup, message, false);
+        }
+
+        @Override
+        public boolean sendBulk(String peer, int ofGroup, RaftMessage message) {
+            return transmit(peer, ofGroup, message, true);
+        }
+    }
+
+    private boolean transmit(String peer, int ofGroup, RaftMessage message, boolean bulk) {
+        RaftMessage sent = simulation.mutation.sent(this, peer, message);
+        simulation.oracle.sent(ofGroup, member, peer, sent);
+        return simulation.sendToReplica(this, peer, sent, bulk);
+    }
+
+    void count() {
+        simulation.compactions += core.firstIndex() > 1 ? 1 : 0;
+    }
+
+    // ---- client requests, on the event loop
+
+    void write(byte[] envelope, Reply reply) {
+        endpoint.write(envelope, new ProposalCallback() {
+            @Override
+            public void applied(Object result) {
+                reply.applied((CommandResult) result);
+            }
+
+            @Override
+            public void notProposed(Refusal reason, @Nullable String leaderHint) {
+                reply.refused(leaderHint);
+            }
+
+            @Override
+            public void unknown() {
+                if (simulation.mutation.unknownIsNotApplied()) {
+                    reply.refused(null);
+                } else {
+                    reply.unknown();
+                }
+            }
+        });
+    }
+
+    void read(Query query, Reply reply) {
+        if (!simulation.mutation.confirms(this, query)) {
+            reply.answered(machine.query(query, group.clockMillis()));
+            return;
+        }
+        group.read(new ReadCallback() {
+            @Override
+            public void ready(long leaderWallMillis) {
+                Runnable answer =
+                        () -> reply.answered(simulation.mutation.answer(query, machine.query(query, leaderWallMillis)));
+                if (query instanceof RangeQuery.Count) {
+                    // A real node counts keys on another thread. The shard can therefore change between the leader's
+                    // confirmation of the read and the count.
+                    process.background(() -> {
+                        if (process.replica(groupId) == Replica.this) {
+                            answer.run();
+                        } else {
+                            reply.refused(null);
+                        }
+                    });
+                } else {
+                    answer.run();
+                }
+            }
+
+            @Override
+            public void failed(ProposalCallback.Refusal reason, @Nullable String leaderHint) {
+                reply.refused(leaderHint);
+            }
+        });
+    }
+
+    /** Proposes the removal of expired keys, as a real leader does periodically. */
+    void evictExpired() {
+        var expired = machine.collectExpired(group.clockMillis(), 10);
+        if (!expired.isEmpty()) {
+            write(CommandCodec.encode(Envelope.of(new Command.EvictExpired(expired))), Reply.IGNORE);
+        }
+    }
+
+    /** Proposes new session limits, as a real leader does once all members support them. */
+    void limitSessions() {
+        SessionLimits limits = simulation.scenario.laterLimits;
+        if (machine.wantsLimits(limits, group.clockMillis())) {
+            write(CommandCodec.encode(Envelope.of(limits.command())), Reply.IGNORE);
+        }
+    }
+
+    // ---- StateMachine
+
+    @Override
+    public Object apply(long index, byte[] payload) {
+        Object result;
+        try {
+            process.failToApplyIfAsked();
+            result = simulation.mutation.apply(this, index, payload);
+        } catch (RuntimeException e) {
+            result = simulation.mutation.applyFailed(e);
+        }
+        long digest = Arrays.hashCode(payload);
+        digest = Oracle.mix(digest, Arrays.hashCode(ResultCodec.encode((CommandResult) result)));
+        digest = Oracle.mix(digest, machine.logTimeMillis());
+        if (index % COMPARE_EVERY == 0) {
+            digest = Oracle.mix(digest, stateDigest());
+        }
+        boolean first = simulation.oracle.applied(groupId, member, index, core.termAt(index), core.term(), digest);
+        if (first && simulation.scenario.elastic && groupId != Catalog.GROUP) {
+            simulation.served.applied(groupId, machine.ownership(), payload, (CommandResult) result);
+            simulation.partitions.coverage.applied(this, payload, (CommandResult) result);
+        }
+        if (first && simulation.services != null) {
+            simulation.services.applied(this, index, payload, result);
+        }
+        simulation.note(digest);
+        return result;
+    }
+
+    private long stateDigest() {
+        if (simulation.scenario.services) {
+            // Leave the number of entries out of the digest. Replicas may store the same watch history in different
+            // numbers of entries.
+            return Oracle.mix(machine.rememberedBytes(), Leftovers.digest(machine));
+        }
+        long digest = Oracle.mix(machine.size(), machine.rememberedBytes());
+        if (groupId == Catalog.GROUP) {
+            return digest;
+        }
+        if (simulation.scenario.elastic) {
+            ShardStateMachine.Ownership owned = machine.ownership();
+            digest = Oracle.mix(digest, owned.epoch());
+            digest = Oracle.mix(digest, owned.slots().ranges().hashCode());
+            digest = Oracle.mix(digest, Objects.hashCode(owned.given()));
+        }
+
+        for (Keys.Key key : simulation.scenario.elastic ? Keys.EVERYWHERE : Keys.of(groupId)) {
+            QueryResult result = machine.queryLocal(new Query.Get(key.bytes()), Long.MIN_VALUE);
+            if (result instanceof QueryResult.Value value && value.value() != null) {
+                digest = Oracle.mix(digest, Arrays.hashCode(value.value().value()));
+                digest = Oracle.mix(digest, value.value().version());
+                digest = Oracle.mix(digest, value.value().expiresAtMillis());
+            } else {
+                digest = Oracle.mix(digest, 0);
+            }
+        }
+        for (Partition partition : simulation.scenario.partitions ? Partition.ALL : List.<Partition>of()) {
+            Query all = partition.query(new PartitionRequest.Page(PartitionRequest.Range.ALL, false, Partition.KEYS));
+            if (machine.query(all, 0) instanceof RangePage page) {
+                digest = Oracle.mix(digest, partition.entries(page).hashCode());
+            }
+        }
+        return digest;
+    }
+
+    @Override
+    public void skip(long index) {
+        machine.skip(index);
+    }
+
+    @Override
+    public long logTimeMillis() {
+        return machine.logTimeMillis();
+    }
+
+    // ---- GroupListener
+
+    @Override
+    public void leaderChanged(int ofGroup, long term, @Nullable String leader) {
+        if (process.node.name.equals(leader)) {
+            simulation.oracle.leads(groupId, member, term, core);
+            if (simulation.services != null) {
+                simulation.services.elected(this);
+            }
+        }
+        if (process.client != null) {
+            process.client.routing.leaderChanged(groupId, term, leader);
+        }
+        if (process.elastic != null) {
+            process.elastic.stack.leads(groupId, term, leader);
+        }
+    }
+
+    @Override
+    public void configurationChanged(int ofGroup, Configuration committed) {
+        if (process.elastic != null) {
+            process.elastic.stack.committed(ofGroup, committed);
+        }
+    }
+
+    @Override
+    public void failed(int ofGroup, String reason, Throwable cause) {
+        process.replicaFailed(this, reason, cause);
+    }
+
+    @Override
+    public String toString() {
+        ReplicaStatus status = group.status();
+        return "[" + groupId + " " + member + " " + status.role() + " term " + status.term() + ", leader "
+                + status.leader() + ", log " + status.firstIndex() + "-" + status.lastIndex() + ", commit "
+                + status.commitIndex() + ", applied " + status.appliedIndex() + (status.failed() ? ", failed" : "")
+                + (status.stateLost() ? ", state lost" : "") + (status.memoryLost() ? ", memory lost" : "") + ", "
+                + status.committedConfiguration() + "]";
+    }
+}

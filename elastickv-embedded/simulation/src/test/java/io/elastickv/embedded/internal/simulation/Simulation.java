@@ -1,0 +1,504 @@
+package io.elastickv.embedded.internal.simulation;
+
+import static io.elastickv.embedded.internal.simulation.VirtualTime.MICRO;
+import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
+import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
+
+import io.elastickv.embedded.history.Operation.Outcome;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.Member;
+import io.elastickv.embedded.internal.placement.catalog.PastOperation;
+import io.elastickv.embedded.internal.raft.MemberId;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
+import io.elastickv.embedded.internal.raft.core.model.RaftMessage;
+import io.elastickv.embedded.internal.raft.core.model.RaftMessageCodec;
+import io.elastickv.embedded.internal.raft.core.model.Role;
+import io.elastickv.embedded.internal.routing.Claim;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the simulation for one seed. A run creates the cluster and the clients, injects the faults, waits for recovery,
+ * and checks the results.
+ */
+final class Simulation {
+
+    private static final long RECOVERY_NANOS = 60 * SECOND;
+    private static final long BUSY_NANOS = 60 * MILLI;
+    private static final long MAX_EVENTS = 3_000_000;
+
+    final Scenario scenario;
+    final Mutation mutation;
+    private final @Nullable Set<Integer> faultsToDo;
+
+    final VirtualTime time = new VirtualTime();
+    final SplittableRandom random;
+    final Network network;
+    final Oracle oracle;
+    final Histories histories = new Histories();
+    final PartitionWorkload partitions;
+
+    /** Null if the scenario does not use the services. */
+    final @Nullable ServiceRun services;
+
+    final List<Node> nodes = new ArrayList<>();
+    final List<String> nodeNames = new ArrayList<>();
+    private final List<Client> clients = new ArrayList<>();
+    private final Client lastClient;
+    private final FaultInjector faultInjector;
+    final Operator operator;
+    final OwnershipChecker served;
+    private final AdminRequests adminRequests;
+    private final SettledState rest = new SettledState(this);
+    private final ClusterLayout layout;
+    private CatalogState catalog = CatalogState.EMPTY;
+    private final List<List<String>> firstMembers = new ArrayList<>();
+
+    /** The node that hosts each member, by member ID. */
+    private final Map<String, Node> homes = new HashMap<>();
+
+    boolean clientsActive = true;
+    boolean healed;
+    private long digest;
+
+    int refusals;
+    int failures;
+    int flips;
+    int crashesWhileWriting;
+    int sessionsLost;
+    int wipes;
+    long checkpoints;
+    long installed;
+    long compactions;
+    long writesOk;
+    long writesUnknown;
+    long writesNotApplied;
+    long readsSeen;
+    long moved;
+    long requests;
+
+    /** The exception that caused the reported violation, if any. */
+    @Nullable
+    Throwable trace;
+
+    /** The shards that splits created. */
+    final Set<Integer> splits = new HashSet<>();
+
+    /** The number of finished catalog operations, by kind and outcome. */
+    final Map<String, Integer> ended = new TreeMap<>();
+
+    Simulation(long seed) {
+        this(new Scenario(seed), Mutation.NONE, null);
+    }
+
+    /**
+     * Creates a simulation.
+     *
+     * @param faultsToDo the numbers of the faults to inject, or null for all faults
+     */
+    Simulation(Scenario scenario, Mutation mutation, @Nullable Set<Integer> faultsToDo) {
+        this.scenario = scenario;
+        this.mutation = mutation;
+        this.faultsToDo = faultsToDo;
+        random = new SplittableRandom(scenario.seed);
+        network = new Network(time, random.split(), scenario.nodes + scenario.clients + 1, scenario.maxDelayNanos);
+        oracle = new Oracle();
+        partitions = new PartitionWorkload(this, new SplittableRandom(~scenario.seed));
+        served = new OwnershipChecker(oracle);
+        for (int i = 0; i < scenario.nodes; i++) {
+            nodeNames.add("n" + (i + 1));
+        }
+        List<Member> members = new ArrayList<>();
+        for (int i = 0; i < scenario.nodes; i++) {
+            members.add(new Member(nodeNames.get(i), "10.0.0." + (i + 1), 7800, Node.nodeId(i, 0)));
+        }
+        layout = new ClusterLayout(members, scenario.groups, scenario.replicas);
+        for (int i = 0; i < scenario.nodes; i++) {
+            nodes.add(new Node(this, i, random.split()));
+        }
+        operator = new Operator(this, random.split());
+        for (int group = 0; group < scenario.groups && !scenario.elastic; group++) {
+            firstMembers.add(operator.place(group));
+        }
+        for (int i = 0; i < scenario.clients; i++) {
+            Client client = new Client(this, i, random.split());
+            clients.add(client);
+            for (int lane = 0; lane < scenario.lanesPerClient; lane++) {
+                client.addLane(-1);
+            }
+            if (scenario.partitions) {
+                client.addLane(-1).usesPartitions = true;
+            }
+        }
+        lastClient = new Client(this, scenario.clients, random.split());
+        faultInjector = new FaultInjector(this);
+        adminRequests = new AdminRequests(this, new SplittableRandom(scenario.seed));
+        services = scenario.services ? new ServiceRun(this, random.split()) : null;
+    }
+
+    boolean happens(Fault fault) {
+        return faultsToDo == null || faultsToDo.contains(fault.number());
+    }
+
+    // ---- splits, merges and moves
+
+    /** Returns the layout with which the cluster was formed. */
+    ClusterLayout layout() {
+        return layout;
+    }
+
+    /** Returns the newest revision of the catalog that any driver has seen. */
+    CatalogState catalog() {
+        return catalog;
+    }
+
+    void catalogIs(CatalogState state) {
+        if (state.revision() > catalog.revision()) {
+            catalog = state;
+        }
+    }
+
+    void noteSplit(int shard) {
+        splits.add(shard);
+    }
+
+    void count(PastOperation past) {
+        ended.merge(past.operation().getClass().getSimpleName() + " " + past.outcome(), 1, Integer::sum);
+        note(past.id());
+    }
+
+    /**
+     * Returns which shard owns the slot according to the given node. Returns null if the node's process is down, and in
+     * scenarios without splits and merges.
+     */
+    @Nullable
+    Claim claim(int node, int slot) {
+        SimProcess process = nodes.get(node).process();
+        return process == null || process.elastic == null ? null : process.elastic.owners.claim(slot);
+    }
+
+    /** Returns the reason why an elastic cluster has not settled, or null if it has settled. */
+    @Nullable
+    String unmetCondition() {
+        return rest.unmetCondition();
+    }
+
+    int anyGroup(SplittableRandom random) {
+        if (!scenario.elastic) {
+            return random.nextInt(scenario.groups);
+        }
+        List<Integer> groups = new ArrayList<>(catalog.shards().keySet());
+        return groups.isEmpty() || random.nextInt(3) == 0 ? Catalog.GROUP : groups.get(random.nextInt(groups.size()));
+    }
+
+    @Nullable
+    Replica leader(int group) {
+        return scenario.elastic ? rest.leader(group) : operator.leader(group);
+    }
+
+    String preferredLeader(int group) {
+        return nodeNames.get(group % nodeNames.size());
+    }
+
+    int numberOf(String node) {
+        return nodeNames.indexOf(node);
+    }
+
+    Node node(String name) {
+        return nodes.get(numberOf(name));
+    }
+
+    /** Returns the group's initial configuration, or an empty configuration if {@code member} joined later. */
+    Configuration initialConfiguration(int group, String member) {
+        List<String> members = firstMembers.get(group);
+        return members.contains(member) ? Configuration.of(members) : Configuration.EMPTY;
+    }
+
+    /** Returns a digest of all events so far. Equal seeds produce equal digests. */
+    long digest() {
+        return digest;
+    }
+
+    void note(long what) {
+        digest = Oracle.mix(digest, what ^ time.now());
+    }
+
+    /**
+     * Returns whether all clients are currently sending a burst of requests. The bursts make the leaders replicate
+     * several batches of entries at once.
+     */
+    boolean isBusy() {
+        return (Oracle.mix(scenario.seed, time.now() / BUSY_NANOS) & 15) == 0;
+    }
+
+    // ---- the network
+
+    /** Returns false if the queue of the bulk connection has no room for the message. */
+    boolean sendToReplica(Replica from, String peer, RaftMessage message, boolean bulk) {
+        ByteBuffer bytes = ByteBuffer.allocate(RaftMessageCodec.encodedSize(message));
+        RaftMessageCodec.encode(message, bytes);
+        bytes.flip();
+        Node to = homes.computeIfAbsent(peer, member -> node(MemberId.node(member)));
+        Runnable delivery = () -> {
+            Replica replica = to.replica(from.groupId);
+            if (replica != null && replica.member.equals(peer) && !from.process.lostInFlightMessages()) {
+                RaftMessage received = RaftMessageCodec.decode(bytes.duplicate());
+                replica.process.onLoop(() -> replica.group.receive(from.member, received));
+            }
+        };
+        if (bulk) {
+            return network.sendBulk(from.process.node.number, to.number, bytes.remaining(), delivery);
+        }
+        network.send(from.process.node.number, to.number, delivery);
+        return true;
+    }
+
+    void request(int client, int node, int group, Consumer<Replica> action, Reply reply) {
+        network.call(client, node, () -> {
+            SimProcess process = nodes.get(node).process();
+            if (process == null) {
+                return;
+            }
+            Replica replica = process.replica(group);
+            if (replica == null) {
+                process.onLoop(reply::notHere);
+            } else {
+                process.onLoop(() -> action.accept(replica));
+            }
+        });
+    }
+
+    // ---- the run
+
+    /**
+     * Runs the scenario and all checks.
+     *
+     * @throws Violation if a checked property does not hold
+     */
+    void run() {
+        if (services == null) {
+            runPhases();
+            return;
+        }
+        LoggedErrors.reportTo(oracle);
+        try {
+            services.begin();
+            runPhases();
+        } finally {
+            LoggedErrors.stopReporting();
+            services.threads.close();
+        }
+    }
+
+    private void runPhases() {
+        nodes.forEach(Node::start);
+        clients.forEach(client -> client.lanes.forEach(Lane::think));
+        evictPeriodically();
+        if (scenario.partitions) {
+            partitions.startUpkeep();
+        }
+        if (scenario.elastic) {
+            adminRequests.begin();
+        } else {
+            operator.work();
+        }
+        faultInjector.plan();
+        runUntil(scenario.faultyNanos);
+        healed = true;
+        faultInjector.heal();
+        adminRequests.end();
+        note(-1);
+        // The clients continue for a while on the healthy cluster.
+        runFor(services == null ? 3 * scenario.electionNanos : 2_200 * MILLI);
+        clientsActive = false;
+        long deadline = time.now() + (scenario.elastic ? 2 : 1) * RECOVERY_NANOS;
+        long asked = time.now();
+        for (String unsettled = unsettled(); unsettled != null; unsettled = unsettled()) {
+            if (time.now() > deadline) {
+                throw new Violation(
+                        "liveness",
+                        "the cluster has not settled " + (scenario.elastic ? 2 : 1) * RECOVERY_NANOS / SECOND
+                                + " s after the last fault: " + unsettled + "; " + nodes);
+            }
+            if (scenario.elastic && time.now() - asked > SECOND) {
+                asked = time.now();
+                adminRequests.end();
+            }
+            runFor(100 * MILLI);
+        }
+        if (services == null) {
+            runFor(scenario.maxTtlMillis * MILLI + SECOND);
+            readAllKeys(deadline + 20 * SECOND);
+        } else {
+            services.finish();
+        }
+        checkLogs();
+        partitions.check();
+        Violation found = histories.check();
+        if (found != null) {
+            throw found;
+        }
+    }
+
+    void runFor(long nanos) {
+        runUntil(time.now() + nanos);
+    }
+
+    private void runUntil(long nanos) {
+        while (time.runNext(nanos)) {
+            Violation found = oracle.violation;
+            if (found != null) {
+                throw found;
+            }
+            if (time.eventsRun() > MAX_EVENTS) {
+                throw new Violation("liveness", "the events never stop: " + nodes);
+            }
+        }
+    }
+
+    /** Runs the next event on behalf of a blocked caller, and returns whether the simulation can continue. */
+    boolean runNextEvent() {
+        time.runNext(time.now() + SECOND);
+        return oracle.violation == null && time.eventsRun() <= MAX_EVENTS;
+    }
+
+    private void evictPeriodically() {
+        time.after(SECOND / 2 + random.nextLong(2 * SECOND), () -> {
+            for (Node node : nodes) {
+                node.withReplicas(replica -> {
+                    if (replica.group.status().role() == Role.LEADER) {
+                        replica.evictExpired();
+                        replica.limitSessions();
+                    }
+                });
+            }
+            evictPeriodically();
+        });
+    }
+
+    /**
+     * Returns the reason why the cluster has not settled, or null if it has settled. In a settled cluster, every
+     * operation has ended and every replica has applied all entries.
+     */
+    private @Nullable String unsettled() {
+        String unfinishedCall = services == null ? null : services.unfinishedCall();
+        if (unfinishedCall != null) {
+            return unfinishedCall;
+        }
+        for (Client client : clients) {
+            for (Lane lane : client.lanes) {
+                if (lane.isBusy()) {
+                    return "a client is still waiting: " + lane;
+                }
+            }
+        }
+        for (Node node : nodes) {
+            SimProcess process = node.process();
+            if (process == null || !process.isRunning()) {
+                return "a node is down";
+            }
+            for (Replica replica : process.replicas.values()) {
+                long last = oracle.lastApplied(replica.groupId);
+                if (replica.group.status().failed() || replica.machine.appliedIndex() < last) {
+                    return "a replica of group " + replica.groupId + " has not applied entry " + last;
+                }
+            }
+        }
+        if (!scenario.elastic) {
+            return operator.allGroupsHealthy() ? null : "a group does not have its intended, up-to-date replicas";
+        }
+        String unmetCondition = rest.unmetCondition();
+        return unmetCondition != null || adminRequests.areOver()
+                ? unmetCondition
+                : "automatic placement is still switched on";
+    }
+
+    /** Reads every key from every node that stores it, and checks that all expiring keys have expired. */
+    private void readAllKeys(long deadline) {
+        long before = readsSeen;
+        long asked = 0;
+        for (Node node : nodes) {
+            Lane lane = lastClient.addLane(node.number);
+            List<Keys.Key> keys = new ArrayList<>();
+            if (scenario.elastic) {
+                keys.addAll(Keys.EVERYWHERE);
+                keys.removeIf(key -> node.replica(ownerOf(key.slot())) == null);
+            } else {
+                node.holds.keySet().forEach(group -> keys.addAll(Keys.of(group)));
+            }
+            for (Keys.Key key : keys) {
+                Call.Kind kind = key.use() == Keys.Use.PAIR ? Call.Kind.GET_PAIR : Call.Kind.GET;
+                lastClient.script.add(new Call(kind, key, null, null, 0));
+                asked++;
+            }
+            for (Partition partition : Partition.ALL) {
+                if (scenario.partitions && node.replica(ownerOf(partition.slot())) != null) {
+                    lastClient.script.add(partitions.finalRead(partition));
+                    asked++;
+                }
+            }
+            lastClient.next(lane);
+            while (readsSeen < before + asked) {
+                if (time.now() > deadline) {
+                    throw new Violation("liveness", node.name + " answers no reads, " + lane + ": " + nodes);
+                }
+                runFor(20 * MICRO + 5 * MILLI);
+            }
+        }
+        if (lastClient.expiringSeen != null) {
+            throw new Violation("expiry", lastClient.expiringSeen + " should have expired");
+        }
+    }
+
+    private int ownerOf(int slot) {
+        for (CatalogShard shard : catalog.shards().values()) {
+            if (shard.slots().contains(slot)) {
+                return shard.id();
+            }
+        }
+        throw new IllegalStateException("slot " + slot + " has no owner");
+    }
+
+    /** Checks log matching for the logs on all undamaged disks. */
+    private void checkLogs() {
+        for (Node node : nodes) {
+            SimProcess process = node.process();
+            if (process != null && !node.damaged) {
+                for (Replica replica : process.replicas.values()) {
+                    LogChecks.matching(oracle, replica.groupId, replica.member, process.log.group(replica.groupId));
+                }
+            }
+            if (process != null) {
+                process.end();
+            }
+        }
+        if (oracle.violation != null) {
+            throw oracle.violation;
+        }
+    }
+
+    void count(Outcome outcome) {
+        switch (outcome) {
+            case OK -> writesOk++;
+            case UNKNOWN -> writesUnknown++;
+            case NOT_APPLIED -> writesNotApplied++;
+        }
+    }
+
+    /** Returns the simulated time in seconds. */
+    double simulatedSeconds() {
+        return time.now() / (double) SECOND;
+    }
+}

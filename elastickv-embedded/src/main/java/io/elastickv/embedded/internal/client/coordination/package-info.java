@@ -1,5 +1,0 @@
-/** The calling node's side of locks, semaphores, latches, elections and ephemeral entries (ADR 0032). */
-@NullMarked
-package io.elastickv.embedded.internal.client.coordination;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Registers functions, and sends each call to the node that should run it (ADR 0047). */
-@NullMarked
-package io.elastickv.embedded.internal.client.function;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Lists the maps, the watches and the memory of a cluster for operators. */
-@NullMarked
-package io.elastickv.embedded.internal.client.inventory;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Carries the messages of topics and Redis channels (ADR 0061). */
-@NullMarked
-package io.elastickv.embedded.internal.client.topic;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Implements the subscriber's side of watches: cursors, long polls and the delivery of events (ADR 0030). */
-@NullMarked
-package io.elastickv.embedded.internal.client.watch;
-
-import org.jspecify.annotations.NullMarked;

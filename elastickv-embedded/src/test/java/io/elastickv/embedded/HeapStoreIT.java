@@ -1,8 +1,0 @@
-package io.elastickv.embedded;
-
-final class HeapStoreIT extends StoreContract {
-
-    HeapStoreIT() {
-        super(StorageEngine.HEAP);
-    }
-}

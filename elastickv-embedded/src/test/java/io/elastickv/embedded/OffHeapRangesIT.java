@@ -1,8 +1,0 @@
-package io.elastickv.embedded;
-
-final class OffHeapRangesIT extends RangeContract {
-
-    OffHeapRangesIT() {
-        super(StorageEngine.OFF_HEAP);
-    }
-}

@@ -1,0 +1,34 @@
+package io.elastickv.embedded.internal.command;
+
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.command.field.Fields;
+import io.elastickv.embedded.internal.command.field.KeyBounds;
+
+/** A command on a range of keys in one slot (ADR 0039). These commands require the third cluster version. */
+public sealed interface RangeCommand extends Command.OnSlot {
+
+    /** Returns the bounds of the range. The shard treats a range that includes system keys as empty. */
+    KeyBounds keys();
+
+    /**
+     * Atomically deletes the keys of a range. The result is a {@link CommandResult.Count} of the deleted keys that had
+     * not expired, or {@link CommandResult.Blocked} if a transaction has locked a key in the range.
+     */
+    record Delete(int slot, KeyBounds keys) implements RangeCommand {
+
+        @Override
+        public int type() {
+            return 50;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.putVarint(slot).put(keys);
+        }
+
+        static Delete read(ByteReader in) {
+            return new Delete(Fields.slot(in), KeyBounds.read(in));
+        }
+    }
+}

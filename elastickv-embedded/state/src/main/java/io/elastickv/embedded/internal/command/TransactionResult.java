@@ -1,0 +1,58 @@
+package io.elastickv.embedded.internal.command;
+
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
+import io.elastickv.embedded.internal.command.field.Fields;
+
+/** The results of transaction commands. */
+public sealed interface TransactionResult extends CommandResult.OfService {
+
+    /**
+     * The result of looking up whether a transaction has committed or aborted. Both flags are false if the transaction
+     * is undecided. {@code millis} is the time of the lookup. It comes from the timestamps in the Raft log of the shard
+     * that stores the transaction's outcome.
+     */
+    record Decided(boolean committed, boolean aborted, long millis) implements TransactionResult {
+
+        @Override
+        public int type() {
+            return 41;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.putBoolean(committed).putBoolean(aborted).putVarint(millis);
+        }
+    }
+
+    /**
+     * The shard does not own all slots of the command, and nothing was changed. The result names the shard's slot range
+     * that contains the command's first slot. The caller sends one new command for the slots inside that range, and
+     * separate commands for the other slots.
+     */
+    record Regroup(int firstSlot, int lastSlot) implements TransactionResult {
+        public boolean contains(int slot) {
+            return firstSlot <= slot && slot <= lastSlot;
+        }
+
+        @Override
+        public int type() {
+            return 48;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            out.putVarint(firstSlot).putVarint(lastSlot);
+        }
+    }
+
+    /** Reads the fields of the result with the given type code. */
+    static TransactionResult read(int type, ByteReader in) {
+        return switch (type) {
+            case 41 -> new Decided(in.getBoolean(), in.getBoolean(), in.getVarint());
+            case 48 -> new Regroup(Fields.slot(in), Fields.slot(in));
+            default -> throw new MalformedMessageException("unknown result type " + type);
+        };
+    }
+}

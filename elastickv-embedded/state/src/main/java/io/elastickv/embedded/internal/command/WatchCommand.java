@@ -1,0 +1,21 @@
+package io.elastickv.embedded.internal.command;
+
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.command.field.KeySelector;
+
+/**
+ * Creates or renews a watch registration, which makes the shard that owns the slot retain the changes of the selected
+ * keys (ADR 0030). The result is {@link CommandResult.Done}.
+ */
+public record WatchCommand(int slot, KeySelector keys) implements HistoryCommand {
+
+    @Override
+    public int type() {
+        return 46;
+    }
+
+    @Override
+    public void writeBody(ByteWriter out) {
+        out.putVarint(slot).put(keys);
+    }
+}

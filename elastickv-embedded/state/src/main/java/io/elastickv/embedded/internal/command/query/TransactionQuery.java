@@ -1,0 +1,134 @@
+package io.elastickv.embedded.internal.command.query;
+
+import io.elastickv.embedded.internal.codec.ByteReader;
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.codec.MalformedMessageException;
+import io.elastickv.embedded.internal.codec.Writable;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.field.CommandLimits;
+import io.elastickv.embedded.internal.command.field.Fields;
+import io.elastickv.embedded.internal.command.field.Precondition;
+import io.elastickv.embedded.internal.command.query.RangeQuery.Page;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The queries with which a transaction reads. */
+public sealed interface TransactionQuery extends SlotQuery.OfService {
+
+    /**
+     * Reads keys of one slot for a transaction while the second cluster version is active. The result is
+     * {@link TransactionAnswer.Observed}.
+     *
+     * @param yields whether this read lets a waiting writer of the same keys go first. Only replicas of release 0.1 use
+     *     this flag. Later releases ignore the flag, because they queue writers at the leader.
+     */
+    record Observe(int slot, List<byte[]> keys, boolean withValues, boolean yields) implements TransactionQuery {
+
+        @Override
+        public int type() {
+            return 12;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            Fields.putKeys(out.putVarint(slot), keys);
+            out.putBoolean(withValues).putBoolean(yields);
+        }
+    }
+
+    /**
+     * Reads keys or a page of a range from one shard, and also checks whether earlier reads are still valid (ADR 0044).
+     * Both parts see the same state of the shard. Requires cluster version 3.
+     *
+     * <p>If the shard owns all slots from {@code slot} to {@code lastSlot}, the result is
+     * {@link TransactionAnswer.Found}. Otherwise the result is {@link TransactionAnswer.Divided}.
+     *
+     * @param keys the keys to read
+     * @param maxValueBytes the maximum total size of the values in the answer. For the keys beyond this size, the
+     *     answer contains only metadata.
+     * @param page the page to read, or null
+     * @param changesAfter the version after which the answer should list the changed keys, or {@link #NO_VERSION}
+     * @param asOfMillis the time by which the query judges expiry, or 0 if the query uses the leader's clock
+     */
+    record Read(
+            int slot,
+            int lastSlot,
+            List<byte[]> keys,
+            int maxValueBytes,
+            @Nullable Page page,
+            List<Check> checks,
+            long changesAfter,
+            long asOfMillis)
+            implements TransactionQuery {
+
+        /** A value that is lower than every version of a shard. */
+        public static final long NO_VERSION = -1;
+
+        public Read {
+            if (slot > lastSlot) {
+                throw new IllegalArgumentException("invalid slot range " + slot + " to " + lastSlot);
+            }
+            keys.forEach(CommandLimits::checkKey);
+        }
+
+        /** Returns the query that is sent after {@link QueryResult.NeedsTime}; see {@link RangeQuery.InSlot#asOf}. */
+        public Read asOf(long millis) {
+            return new Read(slot, lastSlot, keys, maxValueBytes, page, checks, changesAfter, millis);
+        }
+
+        @Override
+        public int type() {
+            return 18;
+        }
+
+        @Override
+        public void writeBody(ByteWriter out) {
+            Fields.putKeys(out.putVarint(slot).putVarint(lastSlot), keys);
+            out.putVarint(maxValueBytes).putBoolean(page != null);
+            if (page != null) {
+                page.writeBody(out);
+            }
+            out.putVarint(checks.size()).putEach(checks, out::put);
+            out.putZigzag(changesAfter).putVarint(asOfMillis);
+        }
+
+        static Read read(ByteReader in) {
+            return new Read(
+                    Fields.slot(in),
+                    Fields.slot(in),
+                    Fields.keys(in),
+                    in.getVarint(Integer.MAX_VALUE),
+                    in.getBoolean() ? Page.read(in) : null,
+                    in.getList(in.getCount(4), () -> Check.read(in)),
+                    in.getZigzag(),
+                    in.getVarint());
+        }
+    }
+
+    /**
+     * Asks whether a key or a range is still as it was read.
+     *
+     * @param read the requirement with which a commit would validate the read
+     * @param since the last version of the shard at which the requirement is known to have been met
+     */
+    record Check(Command.Requirement read, long since) implements Writable {
+
+        @Override
+        public void writeTo(ByteWriter out) {
+            out.putBytes(read.key()).put(read.condition()).putZigzag(since);
+        }
+
+        static Check read(ByteReader in) {
+            return new Check(new Command.Requirement(Fields.key(in), Precondition.read(in)), in.getZigzag());
+        }
+    }
+
+    /** Reads the fields of the query with the given type code. */
+    static TransactionQuery read(int type, ByteReader in) {
+        return switch (type) {
+            case 12 -> new Observe(Fields.slot(in), Fields.keys(in), in.getBoolean(), in.getBoolean());
+            case 18 -> Read.read(in);
+            default -> throw new MalformedMessageException("unknown query type " + type);
+        };
+    }
+}

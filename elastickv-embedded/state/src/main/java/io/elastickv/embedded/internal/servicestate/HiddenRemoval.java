@@ -1,0 +1,102 @@
+package io.elastickv.embedded.internal.servicestate;
+
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.HiddenCommand;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.shared.HiddenKeys;
+import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+import java.nio.ByteBuffer;
+
+/**
+ * Applies a {@link HiddenCommand}. The constants of this class affect the replicated state, so changing a constant
+ * changes how the log is applied.
+ */
+public final class HiddenRemoval {
+    /** A command that clears a space stops at the end of the slot in which the work reaches this amount. */
+    private static final int MAX_WORK = 32_768;
+
+    /** The work for one slot is its number of deleted keys, up to this number. More keys are cut off in one step. */
+    private static final int MAX_WORK_PER_SLOT = 32;
+
+    private final ServiceState system;
+    private final ShardStore store;
+
+    public HiddenRemoval(ServiceState system, ShardStore store) {
+        this.system = system;
+        this.store = store;
+    }
+
+    /** Applies a command for a slot that the shard owns. No transaction may hold a conflicting lock. */
+    public CommandResult execute(HiddenCommand command) {
+        return command instanceof HiddenCommand.ClearSpace clear
+                ? clear(clear.slot(), clear.space())
+                : drop((HiddenCommand.DropPages) command);
+    }
+
+    /** Returns the key of the owner record that a command deletes. */
+    static byte[] ownerOf(HiddenCommand.DropPages drop) {
+        return ReservedKeys.system(HiddenKeys.OWNER, drop.slot(), idOf(drop));
+    }
+
+    /** Returns the keys of the pages that a command deletes. */
+    static KeyInterval pagesOf(HiddenCommand.DropPages drop) {
+        return KeyInterval.withPrefix(UnsafeBytes.array(HiddenKeys.prefix(HiddenKeys.PAGE, drop.slot(), idOf(drop))));
+    }
+
+    private static byte[] idOf(HiddenCommand.DropPages drop) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(drop.collectionId()).array();
+    }
+
+    private CommandResult drop(HiddenCommand.DropPages drop) {
+        int slot = drop.slot();
+        byte[] ownerKey = ownerOf(drop);
+        EntryInfo owner = store.describe(slot, ownerKey);
+        if (owner == null || owner.version() != drop.ownerVersion()) {
+            return new CommandResult.Count(0);
+        }
+        KeyInterval pages = pagesOf(drop);
+        long count = store.read(slot, reader -> reader.count(pages));
+        store.beginWrite(slot);
+        store.removeRange(slot, pages);
+        system.remove(slot, ownerKey);
+        store.endWrite(slot);
+        return new CommandResult.Count(count + 1);
+    }
+
+    private CommandResult clear(int first, byte space) {
+        system.feeds.restart(space);
+        byte[] prefix = space == HiddenKeys.VISIBLE ? new byte[0] : UnsafeBytes.array(HiddenKeys.prefix(space));
+        int last = system.entries.lastSlot;
+        long work = 0;
+        for (int slot = store.nextSlot(first, prefix); slot <= last; slot = store.nextSlot(slot + 1, prefix)) {
+            work += Math.min(MAX_WORK_PER_SLOT, clearSlot(slot, space));
+            if (work >= MAX_WORK) {
+                return new CommandResult.Cleared(first, slot);
+            }
+        }
+        return new CommandResult.Cleared(first, last);
+    }
+
+    /**
+     * Returns the number of deleted keys that had not expired. Expired keys are not counted, because the result of a
+     * command must not depend on whether a replica still stores an expired key.
+     */
+    private long clearSlot(int slot, byte space) {
+        long nowMillis = system.entries.now();
+        long live = 0;
+        for (KeyInterval keys : store.read(slot, reader -> reader.intervalsOf(space))) {
+            system.keyWaits.changed(slot, keys);
+            live += store.read(slot, reader -> reader.count(keys) - reader.countExpired(keys, nowMillis));
+            store.beginWrite(slot);
+            store.removeRange(slot, keys);
+            store.endWrite(slot);
+        }
+        if (space == HiddenKeys.VISIBLE) {
+            MarkedKeys.unmarkAll(store, slot);
+        }
+        return live;
+    }
+}

@@ -1,0 +1,77 @@
+package io.elastickv.embedded.internal.shard;
+
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.CoordinationCommand;
+import io.elastickv.embedded.internal.command.HiddenCommand;
+import io.elastickv.embedded.internal.command.HistoryCommand;
+import io.elastickv.embedded.internal.command.RangeCommand;
+import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.TransactionResult;
+import io.elastickv.embedded.internal.command.field.Blocker;
+import io.elastickv.embedded.internal.servicestate.HiddenRemoval;
+import io.elastickv.embedded.internal.servicestate.KeyRanges;
+import io.elastickv.embedded.internal.servicestate.ServiceState;
+import io.elastickv.embedded.internal.storage.ShardStore;
+
+/**
+ * Applies the commands of watches, locks and transactions. Data commands are passed to the {@link CommandExecutor}
+ * unless a transaction blocks them.
+ */
+final class ServiceExecutor {
+    private final CommandResult wrongShard;
+    private final SlotRanges owned;
+    private final ServiceState system;
+    private final CommandExecutor data;
+    private final TransactionExecutor transactions;
+    private final HiddenRemoval hidden;
+
+    ServiceExecutor(long epoch, SlotRanges owned, ShardStore store, ServiceState system, CommandExecutor data) {
+        this.wrongShard = new CommandResult.WrongShard(epoch);
+        this.owned = owned;
+        this.system = system;
+        this.data = data;
+        this.hidden = new HiddenRemoval(system, store);
+        this.transactions = new TransactionExecutor(store, system, data);
+    }
+
+    CommandResult execute(Command command) {
+        CommandResult result = command instanceof Command.OnSlot onSlot ? onSlot(onSlot) : onData(command);
+        system.feeds.endCommand();
+        return result;
+    }
+
+    private CommandResult onData(Command command) {
+        Blocker blocker = system.intents.admit(command);
+        return blocker == null ? run(command) : new CommandResult.Blocked(blocker);
+    }
+
+    private CommandResult run(Command command) {
+        return data.execute(system.entries.version(), system.entries.now(), command);
+    }
+
+    private CommandResult onSlot(Command.OnSlot command) {
+        if (!owned.contains(command.slot())) {
+            return wrongShard;
+        } else if (command instanceof TransactionCommand.OnSlots several
+                && !several.slots().stream().allMatch(owned::contains)) {
+            return new TransactionResult.Regroup(owned.startOfRun(command.slot()), owned.endOfRun(command.slot()));
+        } else if (command instanceof CoordinationCommand lease) {
+            return system.leases.execute(lease, this::onData);
+        } else if (command instanceof RangeCommand range) {
+            return onRange(range);
+        } else if (command instanceof HiddenCommand removal) {
+            Blocker blocker = system.intents.admit(removal);
+            return blocker == null ? hidden.execute(removal) : new CommandResult.Blocked(blocker);
+        } else if (command instanceof TransactionCommand step) {
+            return transactions.execute(step);
+        }
+        return system.feeds.execute((HistoryCommand) command);
+    }
+
+    private CommandResult onRange(RangeCommand command) {
+        long now = system.entries.now();
+        Blocker blocker = system.intents.blocker(command.slot(), KeyRanges.accessible(command.keys()), true, now);
+        return blocker == null ? run(command) : new CommandResult.Blocked(blocker);
+    }
+}

@@ -1,0 +1,175 @@
+package io.elastickv.embedded.internal.storage.memory;
+
+import io.elastickv.embedded.internal.command.field.StoredValue;
+import io.elastickv.embedded.internal.storage.CaptureBound;
+import io.elastickv.embedded.internal.storage.StoreCapture;
+import io.elastickv.embedded.internal.storage.checkpoint.CaptureFailedException;
+import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
+import io.elastickv.embedded.internal.storage.engine.Bucket;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A copy-on-write snapshot of a {@link MemoryStore}. The snapshot refers to the store's slots instead of copying them.
+ * Before a writer changes an entry that the snapshot's reader has not read yet, the writer saves the old version in a
+ * {@link SlotCapture}.
+ *
+ * <p>If a shard split moves slots to another store, the writer of the new store also saves old versions for this
+ * snapshot.
+ */
+final class MemoryCapture implements StoreCapture {
+
+    private final StoreLayout layout;
+    private final long keys;
+    private final long logTimeMillis;
+    private final CaptureBound bound;
+    private final long maxHeldBytes;
+    private final AtomicLong heldBytes = new AtomicLong();
+    private final List<BucketCapture> parts = new ArrayList<>();
+    private final int firstBucket;
+
+    /**
+     * The parts of the snapshot, one for each bucket, starting with the bucket {@link #firstBucket}. The element is
+     * null for a bucket without entries.
+     */
+    private final @Nullable BucketCapture[] partOfBucket;
+
+    private volatile @Nullable String failure;
+    private volatile boolean closed;
+
+    /**
+     * The old versions of large values. They are kept in a bucket because they could exhaust a small heap. Guarded by
+     * this object's monitor.
+     */
+    private @Nullable Bucket largeValues;
+
+    /**
+     * Takes a snapshot. Must be called on the apply thread.
+     *
+     * @param lastChangeAt returns the index of the last command that changed the bucket of a given slot
+     */
+    MemoryCapture(
+            StoreLayout layout, SlotTable table, SlotSpan slots, IntToLongFunction lastChangeAt, CaptureBound bound) {
+        this.layout = layout;
+        this.keys = table.keys.get();
+        this.logTimeMillis = table.logTimeMillis.get();
+        this.bound = bound;
+        this.maxHeldBytes = bound.bytes();
+        this.firstBucket = layout.bucketOf(slots.first());
+        this.partOfBucket = new BucketCapture[layout.bucketOf(slots.last()) - firstBucket + 1];
+        for (int slot = slots.first(); slot <= slots.last(); ) {
+            SlotSpan span = layout.bucketSlots(slot, slots);
+            BucketCapture part = new BucketCapture(this, table, span, lastChangeAt.applyAsLong(slot));
+            if (part.keys() > 0) {
+                parts.add(part);
+                partOfBucket[layout.bucketOf(slot) - firstBucket] = part;
+            }
+            slot = span.last() + 1;
+        }
+    }
+
+    /** Returns the snapshot of a slot, or null if the reader does not need that slot. The slot must be locked. */
+    @Nullable
+    SlotCapture unread(Slot slot) {
+        int index = layout.bucketOf(slot.number) - firstBucket;
+        BucketCapture part = index >= 0 && index < partOfBucket.length ? partOfBucket[index] : null;
+        return part == null ? null : part.unread(slot);
+    }
+
+    /** Adds to the memory that this snapshot holds, and fails the snapshot if the total exceeds the limit. */
+    void hold(long bytes) {
+        if (heldBytes.addAndGet(bytes) > maxHeldBytes && bytes > 0 && !isOver()) {
+            bound.exceeded(maxHeldBytes);
+            fail("more than " + maxHeldBytes + " bytes of entries were changed while the captured state was being"
+                    + " written");
+        }
+    }
+
+    /** Returns whether an old value should be saved with {@link #saveLarge} instead of on the heap. */
+    boolean isLarge(StoredValue value) {
+        return layout.isOffHeap() && value.value().length > layout.options().maxInlineValueBytes();
+    }
+
+    synchronized void saveLarge(byte[] key, StoredValue value) {
+        if (isOver()) {
+            return;
+        }
+        if (largeValues == null) {
+            largeValues = layout.newBucket(null);
+        }
+        largeValues.put(key, value.value(), value.version(), value.expiresAtMillis());
+    }
+
+    /** Removes and returns a value that {@link #saveLarge} has saved. Returns null if the snapshot has ended. */
+    synchronized @Nullable StoredValue takeLarge(byte[] key) {
+        if (largeValues == null) {
+            return null;
+        }
+        StoredValue value = largeValues.get(key);
+        largeValues.remove(key);
+        return value;
+    }
+
+    /** Makes the snapshot fail, unless it has already failed or is closed. */
+    void fail(String why) {
+        if (!isOver()) {
+            failure = why;
+            release();
+        }
+    }
+
+    boolean isOver() {
+        return closed || failure != null;
+    }
+
+    @Override
+    public List<BucketCapture> parts() {
+        return parts;
+    }
+
+    @Override
+    public long keys() {
+        return keys;
+    }
+
+    @Override
+    public long logTimeMillis() {
+        return logTimeMillis;
+    }
+
+    @Override
+    public @Nullable String failure() {
+        return failure;
+    }
+
+    @Override
+    public void checkAlive() throws CaptureFailedException {
+        String why = failure;
+        if (why != null || closed) {
+            throw new CaptureFailedException(
+                    "a checkpoint was abandoned: " + (why == null ? "the capture was closed" : why));
+        }
+    }
+
+    @Override
+    public long heldBytes() {
+        return isOver() ? 0 : heldBytes.get();
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        release();
+    }
+
+    private synchronized void release() {
+        parts.forEach(BucketCapture::release);
+        if (largeValues != null) {
+            largeValues.close();
+            largeValues = null;
+        }
+    }
+}

@@ -1,0 +1,143 @@
+package io.elastickv.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.embedded.history.EdnWriter;
+import io.elastickv.embedded.history.LinearizabilityChecker;
+import io.elastickv.embedded.history.Operation;
+import io.elastickv.embedded.history.Verdict;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Makes every member of a {@link ProcessCluster} read and write shared registers through its own node, and checks the
+ * histories of all processes together. The test is divided into periods called epochs, and each epoch uses new
+ * registers.
+ *
+ * <p>The client threads run in the member's process, so pausing a member also pauses its clients. When the member
+ * resumes, the clients immediately query the member, whose state may be stale.
+ */
+public final class ProcessHistories {
+
+    private final ProcessCluster cluster;
+    private final long seed;
+    private final int clients;
+    private final int keys;
+    private int epoch;
+    private int loads;
+    private long checked;
+    private long ok;
+    private long undecided;
+
+    /**
+     * Creates an instance without starting any load.
+     *
+     * @param clients the number of threads per member
+     * @param keys the number of registers
+     */
+    public ProcessHistories(ProcessCluster cluster, long seed, int clients, int keys) {
+        this.cluster = cluster;
+        this.seed = seed;
+        this.clients = clients;
+        this.keys = keys;
+    }
+
+    /** Begins an epoch by starting the load on all running members. */
+    public void begin() {
+        epoch++;
+        for (int i = 0; i < cluster.size(); i++) {
+            if (cluster.isRunning(i)) {
+                join(i);
+            }
+        }
+    }
+
+    /** Adds member {@code i}, which has just started, to the current epoch. */
+    public void join(int i) {
+        loads++;
+        // The writer name is unique across all processes, because each value must identify its writer.
+        cluster.member(i)
+                .startLoad(
+                        ProcessCluster.nameOf(i) + "." + loads + ".", "e" + epoch + "-", seed + loads, clients, keys);
+    }
+
+    /** Ends the epoch and checks its history. All running members must be able to make progress. */
+    public void endAndCheck(String context) {
+        List<CompletableFuture<Void>> ends = new ArrayList<>();
+        for (int i = 0; i < cluster.size(); i++) {
+            if (cluster.isRunning(i)) {
+                ends.add(cluster.member(i).stopLoad());
+            }
+        }
+        ends.forEach(end -> end.orTimeout(60, TimeUnit.SECONDS).join());
+        List<Operation> history = cluster.history().take();
+        for (int i = 0; i < cluster.size(); i++) {
+            assertThat(cluster.member(i).output()).doesNotContain("wrong: ");
+        }
+        long start = System.nanoTime();
+        Verdict verdict = new LinearizabilityChecker().check(history);
+        long succeeded = history.stream()
+                .filter(operation -> operation.outcome() == Operation.Outcome.OK)
+                .count();
+        long unknown = history.stream()
+                .filter(operation -> operation.outcome() == Operation.Outcome.UNKNOWN)
+                .count();
+        checked += history.size();
+        ok += succeeded;
+        System.out.printf(
+                Locale.ROOT,
+                "epoch %d: %d operations (%d ok, %d unknown), checked in %d ms: %s; %s%n",
+                epoch,
+                history.size(),
+                succeeded,
+                unknown,
+                (System.nanoTime() - start) / 1_000_000,
+                verdict.answer(),
+                context);
+        if (!verdict.isLinearizable() || Boolean.getBoolean("elastickv.histories")) {
+            save(history);
+        }
+        if (verdict.answer() == Verdict.Answer.UNDECIDED) {
+            undecided++;
+        }
+        assertThat(verdict.answer())
+                .as("seed %d, %s\n%s", seed, context, verdict)
+                .isNotEqualTo(Verdict.Answer.NOT_LINEARIZABLE);
+    }
+
+    private void save(List<Operation> history) {
+        Path file = Path.of("target", "history-" + seed + "-" + epoch + ".edn");
+        try {
+            Files.createDirectories(file.getParent());
+            try (Writer out = Files.newBufferedWriter(file)) {
+                EdnWriter.write(history, out);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Returns the number of successful operations in all epochs. */
+    public long succeeded() {
+        return ok;
+    }
+
+    /** Returns the number of epochs whose history was too complex for the checker to decide. */
+    public long undecided() {
+        return undecided;
+    }
+
+    @Override
+    public String toString() {
+        return epoch + " epochs, " + checked + " operations, " + ok + " of them succeeded, " + undecided
+                + " epochs undecided, no violation";
+    }
+}

@@ -1,0 +1,203 @@
+package io.elastickv.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.elastickv.api.Batch;
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ClusterAdmin;
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.Grant;
+import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.UpgradeStatus;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
+
+/** Upgrades three processes from a released library to this version, one at a time and under load. */
+public final class ReleaseUpgrade implements AutoCloseable {
+    public static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    public final ProcessCluster cluster;
+
+    private final Map<String, String> settings = new HashMap<>(Map.of("shards", "2"));
+    private final String release;
+    private final int from;
+
+    /**
+     * Starts the members with the released library.
+     *
+     * @param release the classes from {@link ReleasedLibrary#compile}
+     * @param from the cluster version of the release
+     * @param moreSettings further settings of {@link ProcessNode}
+     */
+    public ReleaseUpgrade(Path directory, Path release, int from, Map<String, String> moreSettings) {
+        this.release = release.toString();
+        this.from = from;
+        settings.putAll(moreSettings);
+        settings.put("patch", this.release);
+        this.cluster = new ProcessCluster(directory, "128m", settings);
+    }
+
+    /**
+     * Upgrades the members one at a time under load. The load runs on the client the whole time. The load also runs on
+     * each member, except while that member is being replaced. The client holds one lock from before the first restart
+     * until the new cluster version is active.
+     *
+     * @param beforeEachRestart runs while at least one member still runs the release
+     * @return the number of iterations that the loads have completed
+     */
+    public long run(Runnable beforeEachRestart) throws Exception {
+        ElastickvNode client = cluster.client();
+        ClusterAdmin admin = client.admin();
+        awaitActive(admin, from);
+        settings.remove("patch");
+        // Holding the upgrade keeps the new cluster version inactive until the load is running on the last upgraded
+        // member again. Only the default engine can hold an upgrade.
+        boolean holds = ProcessNode.engine(settings) == TestEngine.BUILT_IN;
+        if (holds) {
+            admin.holdUpgrade(PATIENCE);
+        }
+        Grant held = ServicesLoad.heldLock(client).tryAcquire(PATIENCE).orElseThrow();
+        CompletableFuture<Grant> successor = ServicesLoad.heldLock(client).acquireAsync();
+        long iterations = 0;
+        try (SteadyLoad registers = new SteadyLoad(client);
+                ServicesLoad services = ServicesLoad.start(client, settings)) {
+            for (int i = 0; i < cluster.size(); i++) {
+                startServices(cluster.member(i), from);
+            }
+            for (int i = 0; i < cluster.size(); i++) {
+                String name = ProcessCluster.nameOf(i);
+                await().atMost(PATIENCE).untilAsserted(() -> {
+                    UpgradeStatus status = admin.upgradeStatus(PATIENCE);
+                    assertThat(status.activeVersion()).isEqualTo(from);
+                    assertThat(status.nodeVersions()).containsEntry(name, from);
+                });
+                assertBothVersionsTakeTurns(services, beforeEachRestart);
+                iterations += stopServices(cluster.member(i));
+                await().atMost(PATIENCE)
+                        .until(() -> client.cluster()
+                                .readiness(name, Duration.ofMillis(300))
+                                .mayStop());
+                cluster.member(i).stop();
+                cluster.restartEnded();
+                cluster.member(i).awaitServing();
+                startServices(cluster.member(i), ClusterVersion.CURRENT);
+                registers.awaitProgress();
+            }
+            awaitProgressEverywhere(services);
+            if (holds) {
+                assertThat(admin.upgradeStatus(PATIENCE).activeVersion()).isEqualTo(from);
+                admin.resumeUpgrade(PATIENCE);
+            }
+            awaitActive(admin, ClusterVersion.CURRENT);
+            awaitProgressEverywhere(services);
+            for (int i = 0; i < cluster.size(); i++) {
+                iterations += stopServices(cluster.member(i));
+            }
+            iterations += services.stopAndCheck();
+            registers.stopAndCheck("upgrade from " + ClusterVersion.describe(from));
+        }
+        ServicesLoad.checkTotals(client, iterations);
+        assertLockPassesToItsWaiter(client.store().withTimeout(PATIENCE), held, successor);
+        System.out.println(iterations + " iterations of the services' load, none failed");
+        return iterations;
+    }
+
+    /** Checks that the release refuses an upgraded directory, and leaves the directory undamaged. */
+    public void assertReleaseRefusesTheDirectory(String... messages) {
+        Path versionFile = cluster.directoryOf(0).resolve("version");
+        await().atMost(PATIENCE)
+                .until(() -> Files.readString(versionFile).contains("active=" + ClusterVersion.CURRENT));
+        cluster.kill(0);
+        settings.put("patch", release);
+        cluster.start(0);
+        assertThat(cluster.member(0).awaitExit()).isEqualTo(3);
+        assertThat(cluster.member(0).output())
+                .contains("has activated " + ClusterVersion.describe(ClusterVersion.CURRENT))
+                .contains(messages);
+
+        settings.remove("patch");
+        cluster.restartEnded();
+        cluster.member(0).awaitServing();
+    }
+
+    /** Checks that the upgraded cluster refuses a node of the release that starts with an empty directory. */
+    void assertClusterRefusesTheRelease() {
+        settings.put("patch", release);
+        ProcessMember old = cluster.launchToJoin(cluster.size());
+        settings.remove("patch");
+        try {
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(old.output())
+                            .contains("has activated cluster version " + ClusterVersion.CURRENT, "update node p3"));
+        } finally {
+            old.kill();
+            old.awaitEnd();
+        }
+    }
+
+    @Override
+    public void close() {
+        cluster.close();
+    }
+
+    /** Checks that every load advances, and that the contended lock passes between the versions in both directions. */
+    private void assertBothVersionsTakeTurns(ServicesLoad services, Runnable meanwhile) {
+        LongSupplier toNew = () -> ServicesLoad.handovers(cluster.client(), from, ClusterVersion.CURRENT);
+        LongSupplier toOld = () -> ServicesLoad.handovers(cluster.client(), ClusterVersion.CURRENT, from);
+        long toNewBefore = toNew.getAsLong();
+        long toOldBefore = toOld.getAsLong();
+        meanwhile.run();
+        awaitProgressEverywhere(services);
+        await().atMost(PATIENCE).until(() -> toNew.getAsLong() > toNewBefore && toOld.getAsLong() > toOldBefore);
+    }
+
+    private void awaitProgressEverywhere(ServicesLoad services) {
+        List<CompletableFuture<String>> answers = IntStream.range(0, cluster.size())
+                .mapToObj(i -> cluster.member(i).ask("services progress"))
+                .toList();
+        services.awaitProgress();
+        assertThat(answers).map(CompletableFuture::join).containsOnly("progressed");
+    }
+
+    /**
+     * Checks that a lock passes from its holder to a waiter. Both requested the lock while all members still ran the
+     * old release.
+     */
+    private static void assertLockPassesToItsWaiter(KeyValueStore store, Grant held, CompletableFuture<Grant> successor)
+            throws Exception {
+        Bytes key = Bytes.utf8("written-by-the-holder");
+        Batch write = Batch.builder().require(held.fence()).put(key, key).build();
+        assertThat(held.isHeld()).isTrue();
+        assertThat(successor).isNotDone();
+        assertThat(store.execute(write).applied()).isTrue();
+        held.close();
+        try (Grant next = successor.get(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
+            assertThat(next.fence().token()).isGreaterThan(held.fence().token());
+            assertThat(store.execute(write).fenceLost()).isTrue();
+        }
+    }
+
+    private static void startServices(ProcessMember member, int libraryVersion) {
+        assertThat(member.ask("services start").join()).isEqualTo(Integer.toString(libraryVersion));
+    }
+
+    private static long stopServices(ProcessMember member) {
+        String answer = member.ask("services stop").join();
+        assertThat(answer).containsOnlyDigits();
+        return Long.parseLong(answer);
+    }
+
+    private static void awaitActive(ClusterAdmin admin, int version) {
+        await().atMost(PATIENCE).until(() -> admin.upgradeStatus(PATIENCE).activeVersion() == version);
+    }
+}

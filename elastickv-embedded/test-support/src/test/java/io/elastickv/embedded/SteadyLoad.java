@@ -1,0 +1,42 @@
+package io.elastickv.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elastickv.api.ElastickvNode;
+import io.elastickv.embedded.history.LinearizabilityChecker;
+import io.elastickv.embedded.history.Operation;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Reads and writes registers through one node while a test disrupts the other nodes. No disruption may be visible to
+ * the callers.
+ */
+public final class SteadyLoad implements AutoCloseable {
+    private final RegisterLoad load;
+
+    public SteadyLoad(ElastickvNode node) {
+        this.load = new RegisterLoad(() -> List.of(node), 1, 3, 16, Duration.ofSeconds(10));
+    }
+
+    public void awaitProgress() {
+        load.awaitProgress(100);
+    }
+
+    /** Stops the load, and checks that no operation failed and that the history is linearizable. */
+    public void stopAndCheck(String during) {
+        awaitProgress();
+        List<Operation> history = load.stop();
+        assertThat(history)
+                .filteredOn(operation -> operation.outcome() != Operation.Outcome.OK)
+                .isEmpty();
+        assertThat(new LinearizabilityChecker().check(history).isLinearizable()).isTrue();
+        System.out.println(during + ": " + history.size() + " calls, none failed, linearizable; the longest took "
+                + load.longestCall().toMillis() + " ms");
+    }
+
+    @Override
+    public void close() {
+        load.close();
+    }
+}

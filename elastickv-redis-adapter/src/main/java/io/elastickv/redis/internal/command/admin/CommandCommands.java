@@ -1,0 +1,242 @@
+package io.elastickv.redis.internal.command.admin;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.elastickv.redis.internal.command.Ascii;
+import io.elastickv.redis.internal.command.Call;
+import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.key.ScanCommands;
+import io.elastickv.redis.internal.command.spec.CommandDescriptions;
+import io.elastickv.redis.internal.command.spec.CommandSpec;
+import io.elastickv.redis.internal.command.spec.CommandTable;
+import io.elastickv.redis.internal.command.spec.Help;
+import io.elastickv.redis.internal.command.spec.KeySpec;
+import io.elastickv.redis.internal.glob.Glob;
+import io.elastickv.redis.internal.resp.Replies;
+import io.elastickv.redis.internal.resp.Reply;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Implements {@code COMMAND}, which describes the command table to clients. */
+public final class CommandCommands {
+
+    /** A description needs a thousand times the memory of a name. The limit is twice the number of Redis commands. */
+    private static final int MAX_NAMES = 1000;
+
+    private final CommandTable table;
+
+    // All clients share these large replies. Guarded by this.
+    private @Nullable Reply allInfos;
+    private @Nullable Reply allDocs;
+
+    public CommandCommands(CommandTable table) {
+        this.table = table;
+    }
+
+    public void define() {
+        CommandSpec command = table.add("command", -1)
+                .flags("loading stale")
+                .categories("connection")
+                .group("server")
+                .since("2.8.13")
+                .tips("nondeterministic_output_order")
+                .complexity("O(N) where N is the total number of Redis commands")
+                .doc("Describes commands.", "")
+                .does(call -> call.reply(allInfos()));
+        sub(command, "count", 2, "2.8.13", "Returns the number of commands.", "")
+                .does(call -> call.reply(Reply.integer(table.commands().size())));
+        sub(command, "info", -2, "2.8.13", "Describes commands for clients.", "[command-name [command-name ...]]")
+                .tips("nondeterministic_output_order")
+                .does(this::info);
+        sub(command, "docs", -2, "7.0.0", "Describes commands for humans.", "[command-name [command-name ...]]")
+                .tips("nondeterministic_output_order")
+                .does(this::docs);
+        sub(
+                        command,
+                        "list",
+                        -2,
+                        "7.0.0",
+                        "Lists the commands.",
+                        "[FILTERBY (MODULE module-name|ACLCAT category|PATTERN pattern)]")
+                .tips("nondeterministic_output_order")
+                .does(this::list);
+        sub(command, "getkeys", -4, "2.8.13", "Extracts the keys from a command.", "command [arg [arg ...]]")
+                .does(call -> keys(call, false));
+        sub(
+                        command,
+                        "getkeysandflags",
+                        -4,
+                        "7.0.0",
+                        "Extracts the keys and their access flags from a command.",
+                        "command [arg [arg ...]]")
+                .does(call -> keys(call, true));
+        sub(command, "help", 2, "5.0.0", "Lists the subcommands.", "")
+                .does(call -> call.reply(Help.reply("COMMAND", HELP)));
+    }
+
+    private static CommandSpec sub(
+            CommandSpec command, String name, int arity, String since, String summary, String syntax) {
+        return command.sub(name, arity)
+                .flags("loading stale")
+                .categories("connection")
+                .since(since)
+                .doc(summary, syntax);
+    }
+
+    private static final List<String> HELP = List.of(
+            "(no subcommand)",
+            "    Return details about all Redis commands.",
+            "COUNT",
+            "    Return the total number of commands in this Redis server.",
+            "LIST",
+            "    Return a list of all commands in this Redis server.",
+            "INFO [<command-name> ...]",
+            "    Return details about multiple Redis commands.",
+            "    If no command names are given, documentation details for all",
+            "    commands are returned.",
+            "DOCS [<command-name> ...]",
+            "    Return documentation details about multiple Redis commands.",
+            "    If no command names are given, documentation details for all",
+            "    commands are returned.",
+            "GETKEYS <full-command>",
+            "    Return the keys from a full Redis command.",
+            "GETKEYSANDFLAGS <full-command>",
+            "    Return the keys and the access flags from a full Redis command.");
+
+    /** Returns the command with the given full name, such as {@code client|list}, or null if there is none. */
+    private @Nullable CommandSpec named(byte[] name) {
+        String[] parts = Ascii.lower(name).split("\\|", -1);
+        CommandSpec spec = table.byName(parts[0]);
+        if (spec == null || parts.length == 1) {
+            return spec;
+        }
+        return parts.length == 2 ? spec.subcommand(parts[1]) : null;
+    }
+
+    private static void checkCount(Call call) {
+        if (call.size() - 2 > MAX_NAMES) {
+            throw new CommandException("ERR too many command names: ask for at most " + MAX_NAMES);
+        }
+    }
+
+    private void info(Call call) {
+        checkCount(call);
+        if (call.size() == 2) {
+            call.reply(allInfos());
+            return;
+        }
+        List<Reply> replies = new ArrayList<>();
+        for (int i = 2; i < call.size(); i++) {
+            CommandSpec spec = named(call.raw(i));
+            replies.add(spec == null ? Replies.NULL : CommandDescriptions.info(spec));
+        }
+        call.reply(Reply.array(replies));
+    }
+
+    private static Reply infos(Collection<CommandSpec> specs) {
+        List<Reply> replies = new ArrayList<>();
+        specs.forEach(spec -> replies.add(CommandDescriptions.info(spec)));
+        return Reply.array(replies);
+    }
+
+    private synchronized Reply allInfos() {
+        if (allInfos == null) {
+            allInfos = infos(table.commands());
+        }
+        return allInfos;
+    }
+
+    private synchronized Reply allDocs() {
+        if (allDocs == null) {
+            List<Reply> replies = new ArrayList<>();
+            table.commands().forEach(spec -> addDocs(replies, spec));
+            allDocs = new Reply.Dictionary(replies);
+        }
+        return allDocs;
+    }
+
+    private void docs(Call call) {
+        checkCount(call);
+        if (call.size() == 2) {
+            call.reply(allDocs());
+            return;
+        }
+        List<Reply> replies = new ArrayList<>();
+        for (int i = 2; i < call.size(); i++) {
+            CommandSpec spec = named(call.raw(i));
+            if (spec != null) {
+                addDocs(replies, spec);
+            }
+        }
+        call.reply(new Reply.Dictionary(replies));
+    }
+
+    private static void addDocs(List<Reply> replies, CommandSpec spec) {
+        replies.add(Reply.bulk(spec.fullName()));
+        replies.add(CommandDescriptions.docs(spec));
+    }
+
+    private void list(Call call) {
+        Predicate<CommandSpec> wanted = spec -> true;
+        if (call.size() == 5 && call.is(2, "filterby")) {
+            if (call.is(3, "module")) {
+                wanted = spec -> false;
+            } else if (call.is(3, "aclcat")) {
+                String category = "@" + Ascii.lower(call.raw(4));
+                wanted = spec -> CommandDescriptions.categories(spec).contains(category);
+            } else if (call.is(3, "pattern")) {
+                Glob pattern = ScanCommands.pattern(call.raw(4), true);
+                wanted = spec -> pattern.matches(spec.fullName().getBytes(ISO_8859_1));
+            } else {
+                throw CommandException.syntax();
+            }
+        } else if (call.size() != 2) {
+            throw CommandException.syntax();
+        }
+        List<Reply> names = new ArrayList<>();
+        boolean subcommands = call.size() == 5;
+        for (CommandSpec spec : table.commands()) {
+            add(names, spec, wanted);
+            if (subcommands) {
+                for (CommandSpec sub : spec.subcommands()) {
+                    add(names, sub, wanted);
+                }
+            }
+        }
+        call.reply(Reply.array(names));
+    }
+
+    private static void add(List<Reply> names, CommandSpec spec, Predicate<CommandSpec> wanted) {
+        if (wanted.test(spec)) {
+            names.add(Reply.bulk(spec.fullName()));
+        }
+    }
+
+    private void keys(Call call, boolean withFlags) {
+        byte[][] arguments = java.util.Arrays.copyOfRange(call.arguments(), 2, call.size());
+        CommandSpec spec = table.find(arguments);
+        if (spec == null) {
+            throw new CommandException("ERR Invalid command specified");
+        }
+        if (spec.keys().stream().allMatch(KeySpec::notKeys)) {
+            throw new CommandException("ERR The command has no key arguments");
+        }
+        if (!spec.accepts(arguments.length)) {
+            throw new CommandException("ERR Invalid number of arguments specified for command");
+        }
+        List<Reply> replies = new ArrayList<>();
+        for (KeySpec part : spec.keys()) {
+            for (int i : part.indexes(arguments)) {
+                Reply key = Reply.bulk(arguments[i]);
+                replies.add(withFlags ? Reply.array(key, CommandDescriptions.keyFlags(part, arguments)) : key);
+            }
+        }
+        if (replies.isEmpty() && !spec.flags().contains("no_mandatory_keys")) {
+            throw new CommandException("ERR Invalid arguments specified for command");
+        }
+        call.reply(Reply.array(replies));
+    }
+}

@@ -1,0 +1,121 @@
+package io.elastickv.redis.internal.command.admin;
+
+import io.elastickv.redis.internal.command.Call;
+import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.spec.CommandSpec;
+import io.elastickv.redis.internal.command.spec.CommandTable;
+import io.elastickv.redis.internal.command.spec.Help;
+import io.elastickv.redis.internal.resp.Replies;
+import io.elastickv.redis.internal.resp.Reply;
+import java.util.List;
+
+/**
+ * Implements {@code FUNCTION} for a server that has no functions. Commands that list or flush functions behave as on an
+ * empty server. Commands that load or run a function fail with an error that suggests scripts instead.
+ */
+public final class FunctionCommands {
+
+    private static final String NONE = "ERR functions are not supported: use EVAL or SCRIPT LOAD instead";
+
+    private FunctionCommands() {}
+
+    public static void define(CommandTable table) {
+        table.refuse(NONE, "fcall", "fcall_ro", "function|load", "function|restore", "function|dump");
+        CommandSpec function =
+                container(table, "function", "7.0.0", "Manages functions, which this server does not support.");
+        sub(
+                        function,
+                        "list",
+                        -2,
+                        "noscript",
+                        "7.0.0",
+                        "Always returns an empty list.",
+                        "[LIBRARYNAME library-name-pattern] [WITHCODE]")
+                .tips("nondeterministic_output_order")
+                .does(FunctionCommands::list);
+        sub(function, "stats", 2, "noscript allow_busy", "7.0.0", "Reports that there are no functions.", "")
+                .tips("nondeterministic_output request_policy:all_shards response_policy:special")
+                .does(call -> call.reply(Reply.map("running_script", Replies.NULL, "engines", NO_FUNCTIONS)));
+        sub(function, "flush", -2, "write noscript", "7.0.0", "Has no effect: there are no functions.", "[ASYNC|SYNC]")
+                .tips("request_policy:all_shards response_policy:all_succeeded")
+                .does(FunctionCommands::flushFunctions);
+        sub(function, "delete", 3, "write noscript", "7.0.0", "Fails: there are no libraries.", "library-name")
+                .tips("request_policy:all_shards response_policy:all_succeeded")
+                .does(call -> call.reply(Reply.error("ERR Library not found")));
+        sub(function, "kill", 2, "noscript allow_busy", "7.0.0", "Fails: no function is running.", "")
+                .tips("request_policy:all_shards response_policy:one_succeeded")
+                .does(FunctionCommands::kill);
+        sub(function, "help", 2, "loading stale", "7.0.0", "Lists the subcommands.", "")
+                .does(call -> call.reply(Help.reply("FUNCTION", FUNCTION_HELP)));
+    }
+
+    private static final Reply NO_FUNCTIONS = Reply.map("LUA", Reply.map("libraries_count", 0, "functions_count", 0));
+
+    private static final List<String> FUNCTION_HELP = List.of(
+            "DELETE <LIBRARY NAME>",
+            "    Fails: there are no libraries.",
+            "FLUSH [ASYNC|SYNC]",
+            "    Has no effect: there are no functions.",
+            "KILL",
+            "    Fails: no function is running.",
+            "LIST [LIBRARYNAME PATTERN] [WITHCODE]",
+            "    Always returns an empty list.",
+            "STATS",
+            "    Return the number of functions: 0.");
+
+    private static CommandSpec container(CommandTable table, String name, String since, String summary) {
+        return table.add(name, -2)
+                .group("scripting")
+                .since(since)
+                .complexity("Depends on subcommand.")
+                .doc(summary, "");
+    }
+
+    private static CommandSpec sub(
+            CommandSpec container, String name, int arity, String flags, String since, String summary, String syntax) {
+        return container
+                .sub(name, arity)
+                .flags(flags)
+                .categories(flags.startsWith("write") ? "write scripting" : "scripting")
+                .since(since)
+                .doc(summary, syntax);
+    }
+
+    private static void flush(Call call, String error) {
+        if (call.size() > 3 || (call.size() == 3 && !call.is(2, "sync") && !call.is(2, "async"))) {
+            throw new CommandException(error);
+        }
+        call.reply(Replies.OK);
+    }
+
+    private static void flushFunctions(Call call) {
+        if (call.size() > 3) {
+            throw new CommandException("ERR unknown subcommand or wrong number of arguments for '"
+                    + CommandTable.quoted(call.raw(1), Integer.MAX_VALUE) + "'. Try FUNCTION HELP.");
+        }
+        flush(call, "ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
+    }
+
+    private static void kill(Call call) {
+        call.reply(Reply.error("NOTBUSY No scripts in execution right now."));
+    }
+
+    private static void list(Call call) {
+        boolean code = false;
+        boolean name = false;
+        for (int i = 2; i < call.size(); i++) {
+            if (!code && call.is(i, "withcode")) {
+                code = true;
+            } else if (!name && call.is(i, "libraryname")) {
+                name = true;
+                if (++i == call.size()) {
+                    throw new CommandException("ERR library name argument was not given");
+                }
+            } else {
+                throw new CommandException(
+                        "ERR Unknown argument " + CommandTable.quoted(call.raw(i), Integer.MAX_VALUE));
+            }
+        }
+        call.reply(Replies.EMPTY_ARRAY);
+    }
+}
