@@ -1,4 +1,4 @@
-/** The Redis command table, the command handlers and their help texts. */
+/** Runs Redis commands. {@link Commands} lists the classes that register each family of commands. */
 @NullMarked
 package io.elastickv.redis.internal.command;
 

@@ -1,4 +1,4 @@
-/** Code that several Elastickv modules share. This package is not part of the API and may change in any release. */
+/** Interfaces and key layouts that the node shares with the Redis adapter and the integrations. */
 @NullMarked
 package io.elastickv.embedded.internal.shared;
 

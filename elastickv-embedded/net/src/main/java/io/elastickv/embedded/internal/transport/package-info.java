@@ -5,7 +5,7 @@
  * <p>Two nodes have up to two connections. The fast connection ({@code Wire}) carries small messages, and an event loop
  * reads and writes it directly. The bulk connection belongs to the node's JGroups channel and carries everything else.
  *
- * <p>This package is the only package that imports {@code org.jgroups}. The transport does not depend on the higher
+ * <p>Only this package and its subpackages import {@code org.jgroups}. The transport does not depend on the higher
  * layers, and treats payloads as opaque bytes. ADR 0010 explains the design.
  */
 @NullMarked

@@ -76,6 +76,7 @@ final class VersionGate {
      * Completes {@code completion} once the feature is active. Unlike {@link #enter}, this method waits beyond the
      * grace period, and does not limit the number of waiting operations.
      */
+    @SuppressWarnings("CollectionUndefinedEquality") // The futures are compared by identity.
     void await(ClusterFeature feature, long deadlineNanos, Completion<Boolean> completion) {
         CompletableFuture<Boolean> wait = new CompletableFuture<>();
         synchronized (this) {

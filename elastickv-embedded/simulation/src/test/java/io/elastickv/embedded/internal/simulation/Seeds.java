@@ -100,7 +100,8 @@ final class Seeds {
                 text.append("\n  ").append(fault);
             }
         }
-        text.append("\nReplay it with\n  mvn -q test -pl elastickv-embedded -am -Dsurefire.failIfNoSpecifiedTests=false"
+        text.append("\nReplay it with\n  mvn -q test -pl elastickv-embedded/simulation -am"
+                        + " -Dsurefire.failIfNoSpecifiedTests=false"
                         + " -Dtest="
                         + testOf(simulation.scenario)
                         + " -Dsim.seed=")

@@ -1,4 +1,4 @@
-/** The messages and values of the consensus protocol, and its interfaces to the log and the state machine. */
+/** The messages and timeouts of the consensus protocol, and its view of the log. */
 @NullMarked
 package io.elastickv.jgroupsraft.internal.protocol.model;
 
