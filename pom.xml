@@ -142,7 +142,8 @@
         <!-- Only the modules that depend on JDK internals repeat their unit tests on a newer JDK. -->
         <newer.jdk.skip>true</newer.jdk.skip>
         <test.groups/>
-        <test.excludedGroups>soak,extended</test.excludedGroups>
+        <!-- docs/internals/tests.md describes the levels and tags of the tests. -->
+        <test.excludedGroups>ci,netns,extended,soak</test.excludedGroups>
         <test.timeoutSeconds>1200</test.timeoutSeconds>
         <!-- The number of processes that run the unit tests. Each process chooses ports from its own range, and
              FreePorts has four ranges. -->
@@ -792,8 +793,8 @@
                                          a whole cluster on each JDK. -->
                                     <excludes>
                                         <exclude>**/*$*</exclude>
-                                        <exclude>%regex[.*/embedded/(architecture|history)/.*]</exclude>
-                                        <exclude>%regex[.*/embedded/internal/(command|placement|raft|routing|shard|system|transport)/.*]</exclude>
+                                        <exclude>%regex[.*/embedded/architecture/.*]</exclude>
+                                        <exclude>%regex[.*/embedded/internal/(command|shard)/.*]</exclude>
                                     </excludes>
                                 </configuration>
                             </execution>
@@ -810,11 +811,20 @@
             </modules>
         </profile>
 
+        <!-- Also runs a short test of every kind of fault. -->
+        <profile>
+            <id>ci</id>
+            <properties>
+                <test.excludedGroups>extended,soak</test.excludedGroups>
+                <test.timeoutSeconds>2400</test.timeoutSeconds>
+            </properties>
+        </profile>
         <!-- Also runs the tests that are too slow for CI. -->
         <profile>
             <id>extended</id>
             <properties>
                 <test.excludedGroups>soak</test.excludedGroups>
+                <test.timeoutSeconds>3600</test.timeoutSeconds>
             </properties>
         </profile>
 

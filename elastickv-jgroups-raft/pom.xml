@@ -12,7 +12,9 @@
 
     <artifactId>elastickv-jgroups-raft</artifactId>
     <name>Elastickv on jgroups-raft</name>
-    <description>A replication engine for Elastickv that runs jgroups-raft on the application's JGroups.</description>
+    <description>A replication engine on the application's JGroups. The log, elections, replication, snapshots and
+        membership are Elastickv's own code, inside subclasses that keep jgroups-raft's messages and tools, because the
+        unmodified library can lose acknowledged writes.</description>
 
     <properties>
         <module.name>io.elastickv.jgroupsraft</module.name>
@@ -142,29 +144,56 @@
                     </dependenciesToScan>
                     <includes>
                         <include>io/elastickv/jgroupsraft/**/*IT.java</include>
+                        <include>io/elastickv/embedded/it/fault/ClockIT.java</include>
+                        <include>io/elastickv/embedded/it/fault/CorruptionMatrixIT.java</include>
+                        <include>io/elastickv/embedded/it/fault/DescriptorShortageIT.java</include>
+                        <include>io/elastickv/embedded/it/fault/DiskFullIT.java</include>
+                        <include>io/elastickv/embedded/it/fault/FaultsIT.java</include>
+                        <include>io/elastickv/embedded/it/fault/FullNodeRemovalIT.java</include>
+                        <include>io/elastickv/embedded/it/fault/LinearizabilityIT.java</include>
+                        <include>io/elastickv/embedded/it/fault/ProcessPauseIT.java</include>
+                        <include>io/elastickv/embedded/it/fault/ReplicationSafetyIT.java</include>
+                        <include>io/elastickv/embedded/it/fault/SnapshotMemoryIT.java</include>
+                        <include>io/elastickv/embedded/it/lock/CoordinationIT.java</include>
+                        <include>io/elastickv/embedded/it/lock/SessionsIT.java</include>
                         <include>io/elastickv/embedded/it/node/AnyPortIT.java</include>
                         <include>io/elastickv/embedded/it/node/BackupIT.java</include>
-                        <include>io/elastickv/embedded/it/fault/ClockIT.java</include>
-                        <include>io/elastickv/embedded/it/lock/CoordinationIT.java</include>
                         <include>io/elastickv/embedded/it/node/DirectoryIT.java</include>
                         <include>io/elastickv/embedded/it/node/DirectoryOwnerIT.java</include>
-                        <include>io/elastickv/embedded/it/transaction/ExecutorIT.java</include>
-                        <include>io/elastickv/embedded/it/transaction/FunctionsIT.java</include>
+                        <include>io/elastickv/embedded/it/node/NodeStatisticsIT.java</include>
+                        <include>io/elastickv/embedded/it/queue/QueueJobsIT.java</include>
                         <include>io/elastickv/embedded/it/store/HiddenEntriesIT.java</include>
                         <include>io/elastickv/embedded/it/store/InventoryIT.java</include>
                         <include>io/elastickv/embedded/it/store/JdkContractsIT.java</include>
                         <include>io/elastickv/embedded/it/store/MapsIT.java</include>
-                        <include>io/elastickv/embedded/it/node/NodeStatisticsIT.java</include>
                         <include>io/elastickv/embedded/it/store/OffHeapRangesIT.java</include>
                         <include>io/elastickv/embedded/it/store/OffHeapStoreIT.java</include>
-                        <include>io/elastickv/embedded/it/queue/QueueJobsIT.java</include>
-                        <include>io/elastickv/embedded/it/lock/SessionsIT.java</include>
-                        <include>io/elastickv/embedded/it/fault/SnapshotMemoryIT.java</include>
+                        <include>io/elastickv/embedded/it/transaction/ExecutorIT.java</include>
+                        <include>io/elastickv/embedded/it/transaction/FunctionsIT.java</include>
                         <include>io/elastickv/embedded/it/transaction/TransactionsIT.java</include>
                         <include>io/elastickv/embedded/it/transaction/WaitQueuesIT.java</include>
                         <include>io/elastickv/embedded/it/watch/WatchIT.java</include>
                     </includes>
                 </configuration>
+                <executions>
+                    <execution>
+                        <id>default</id>
+                        <configuration>
+                            <excludedGroups>${test.excludedGroups},alone</excludedGroups>
+                        </configuration>
+                    </execution>
+                    <execution>
+                        <id>alone</id>
+                        <goals>
+                            <goal>integration-test</goal>
+                            <goal>verify</goal>
+                        </goals>
+                        <configuration>
+                            <groups>alone</groups>
+                            <forkCount>1</forkCount>
+                        </configuration>
+                    </execution>
+                </executions>
             </plugin>
         </plugins>
     </build>
@@ -180,27 +209,21 @@
                         <artifactId>maven-failsafe-plugin</artifactId>
                         <configuration>
                             <includes combine.children="append">
-                                <include>io/elastickv/embedded/it/store/BackpressureIT.java</include>
-                                <include>io/elastickv/embedded/it/store/CallbackExecutorIT.java</include>
-                                <include>io/elastickv/embedded/it/node/CheckpointIT.java</include>
-                                <include>io/elastickv/embedded/it/transaction/CommitProtocolIT.java</include>
-                                <include>io/elastickv/embedded/it/transaction/ConcurrentSnapshotsIT.java</include>
-                                <include>io/elastickv/embedded/it/fault/CorruptionMatrixIT.java</include>
-                                <include>io/elastickv/embedded/it/fault/DiskFullIT.java</include>
-                                <include>io/elastickv/embedded/it/node/DiskSpaceIT.java</include>
-                                <include>io/elastickv/embedded/it/store/EvictionOrderIT.java</include>
-                                <include>io/elastickv/embedded/it/transaction/ExecutorLimitsIT.java</include>
-                                <include>io/elastickv/embedded/it/fault/FaultsIT.java</include>
-                                <include>io/elastickv/embedded/it/fault/FullNodeRemovalIT.java</include>
-                                <include>io/elastickv/embedded/it/store/HeapRangesIT.java</include>
-                                <include>io/elastickv/embedded/it/store/HeapStoreIT.java</include>
-                                <include>io/elastickv/embedded/it/fault/LinearizabilityIT.java</include>
-                                <include>io/elastickv/embedded/it/lock/LockOutageIT.java</include>
-                                <include>io/elastickv/embedded/it/queue/QueueIT.java</include>
-                                <include>io/elastickv/embedded/it/fault/ReplicationSafetyIT.java</include>
                                 <include>io/elastickv/embedded/it/fault/ServicesChaosIT.java</include>
                                 <include>io/elastickv/embedded/it/fault/SnapshotSafetyIT.java</include>
+                                <include>io/elastickv/embedded/it/lock/LockOutageIT.java</include>
+                                <include>io/elastickv/embedded/it/node/CheckpointIT.java</include>
+                                <include>io/elastickv/embedded/it/node/DiskSpaceIT.java</include>
+                                <include>io/elastickv/embedded/it/queue/QueueIT.java</include>
                                 <include>io/elastickv/embedded/it/queue/TopicsOnClusterIT.java</include>
+                                <include>io/elastickv/embedded/it/store/BackpressureIT.java</include>
+                                <include>io/elastickv/embedded/it/store/CallbackExecutorIT.java</include>
+                                <include>io/elastickv/embedded/it/store/EvictionOrderIT.java</include>
+                                <include>io/elastickv/embedded/it/store/HeapRangesIT.java</include>
+                                <include>io/elastickv/embedded/it/store/HeapStoreIT.java</include>
+                                <include>io/elastickv/embedded/it/transaction/CommitProtocolIT.java</include>
+                                <include>io/elastickv/embedded/it/transaction/ConcurrentSnapshotsIT.java</include>
+                                <include>io/elastickv/embedded/it/transaction/ExecutorLimitsIT.java</include>
                                 <include>io/elastickv/embedded/it/transaction/TransactionReadsIT.java</include>
                                 <include>io/elastickv/embedded/it/watch/WatchHistoryIT.java</include>
                                 <include>io/elastickv/embedded/it/watch/WatchListenerIT.java</include>

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests members in separate processes that are killed with SIGKILL, paused with SIGSTOP and partitioned. */
+@Tag("ci")
 final class ProcessFaultsIT {
 
     @TempDir

@@ -23,11 +23,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests that commands on large collections, slow readers and many writers do not exhaust a heap of 128 MB. */
 @Timeout(300)
+@Tag("ci")
 class RedisOnSmallHeapIT {
 
     private static final String PORT = "Redis port: ";

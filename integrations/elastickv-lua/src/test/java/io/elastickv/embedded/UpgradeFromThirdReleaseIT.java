@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.common.ClusterVersion;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  * this module because the load includes Redis commands and Lua scripts.
  */
 @Timeout(480)
+@Tag("ci")
 final class UpgradeFromThirdReleaseIT {
     private static final String WORK = ThirdVersionWork.class.getName();
 

@@ -37,11 +37,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Merges shard 1 into shard 0 while one slot of shard 1 exceeds the limits of cluster version 2. */
+@Tag("ci")
 final class LargeSlotMergeIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);

@@ -29,9 +29,11 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests recovery from a crash at each step of a split. The tests correspond to the rows of the table in ADR 0013. */
+@Tag("ci")
 final class SplitCrashIT {
 
     private static final int BORDER = 6000;

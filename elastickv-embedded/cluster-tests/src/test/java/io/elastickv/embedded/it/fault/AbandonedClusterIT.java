@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * cluster, which other nodes join. When node b of the original cluster returns, node a must abandon the new cluster.
  */
 @Timeout(240)
+@Tag("ci")
 final class AbandonedClusterIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -42,6 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * is newer than its log. The simulation tests the same scenario with many seeds.
  */
 @Tag("slow")
+@Tag("ci")
 class AllLostPowerIT {
 
     private static final int A = 0;

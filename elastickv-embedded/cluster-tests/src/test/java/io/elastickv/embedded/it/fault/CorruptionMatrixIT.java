@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the {@link CorruptionMatrix}. Set {@code -Delastickv.corruption.verbose=true} to print every run. */
+@Tag("ci")
 final class CorruptionMatrixIT {
 
     private static final boolean VERBOSE = Boolean.getBoolean("elastickv.corruption.verbose");

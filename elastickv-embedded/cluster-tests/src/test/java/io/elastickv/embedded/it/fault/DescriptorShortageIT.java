@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A node whose process can open no more files refuses writes, and recovers by itself when the shortage ends. */
 @Timeout(240)
 @EnabledOnOs(OS.LINUX)
+@Tag("ci")
 final class DescriptorShortageIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String INCREMENT = "increment counter";

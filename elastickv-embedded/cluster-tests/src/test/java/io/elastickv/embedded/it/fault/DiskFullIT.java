@@ -27,6 +27,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * are skipped with a message.
  */
 @SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
+@Tag("ci")
 final class DiskFullIT {
 
     private static final int FILL_BYTES = 64 << 10;

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * those operations, the test also kills and pauses the leader of the catalog, which is the Raft group that stores the
  * cluster's layout.
  */
+@Tag("ci")
 final class ElasticChaosIT {
 
     private static final long EPOCH_NANOS = 15_000_000_000L;

@@ -21,10 +21,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that an operator can recover the cluster from the last node after two of three nodes have lost their data. */
 @SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
+@Tag("ci")
 class LostMajorityIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

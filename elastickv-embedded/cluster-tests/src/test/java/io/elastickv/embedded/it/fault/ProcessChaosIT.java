@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Kills and pauses processes at random times under load, for the duration set by {@code -Delastickv.chaos.seconds}.
  * Checks the histories of all members, and checks that each increment is applied exactly once.
  */
+@Tag("ci")
 final class ProcessChaosIT {
 
     private static final long EPOCH_NANOS = 15_000_000_000L;

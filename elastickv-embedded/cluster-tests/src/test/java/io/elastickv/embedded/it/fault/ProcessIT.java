@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests members in separate processes that are killed with SIGKILL, so that no shutdown code runs. */
 @Tag("alone")
+@Tag("ci")
 final class ProcessIT {
 
     @Test

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Replicas are only placed on nodes that have the memory for them. */
 @Tag("alone")
+@Tag("ci")
 class RepairMemoryIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);

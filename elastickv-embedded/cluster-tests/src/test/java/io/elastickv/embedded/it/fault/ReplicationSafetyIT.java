@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
  * {@code docs/internals/jgroups-raft-findings.md}. The tests use client operations over real network channels.
  * {@code RaftSafetyTest} checks the remaining rules directly on the Raft core.
  */
+@Tag("ci")
 final class ReplicationSafetyIT {
 
     private static final Bytes KEY = Bytes.utf8("key");

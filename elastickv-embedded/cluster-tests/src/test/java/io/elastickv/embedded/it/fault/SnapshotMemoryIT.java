@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Three nodes, which share the memory limit of this JVM, are nearly full when one of them needs snapshots. */
 @Timeout(180)
+@Tag("ci")
 final class SnapshotMemoryIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

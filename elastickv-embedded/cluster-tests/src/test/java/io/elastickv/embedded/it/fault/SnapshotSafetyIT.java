@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
  * {@link ReplicationSafetyIT} covers reads, retries and failover.
  */
 @Timeout(180)
+@Tag("ci")
 final class SnapshotSafetyIT {
 
     private static final Bytes KEY = Bytes.utf8("key");

@@ -21,6 +21,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code MovingPodsIT} covers address changes on a real network.
  */
 @Timeout(120)
+@Tag("ci")
 final class AddressesIT {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final Bytes KEY = Bytes.utf8("key");

@@ -21,11 +21,13 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests that a node releases the disk space of deleted data, even if no further writes follow the deletion. */
 @Timeout(240)
+@Tag("ci")
 class DiskSpaceIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);

@@ -11,12 +11,14 @@ import io.elastickv.embedded.ProcessCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** With off-heap storage, neither the keys of a map nor their expiry times use the heap. */
 @Timeout(180)
+@Tag("ci")
 class MapOffHeapIT {
     private static final int PARTITIONS = 200;
     private static final int PARTITION_SIZE = 1_000;

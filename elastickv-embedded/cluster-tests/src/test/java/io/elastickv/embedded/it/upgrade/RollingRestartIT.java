@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Tests deployments that restart one node at a time, as an orchestrator does with nodes that have no persistent disks.
  */
 @Tag("slow")
+@Tag("ci")
 class RollingRestartIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

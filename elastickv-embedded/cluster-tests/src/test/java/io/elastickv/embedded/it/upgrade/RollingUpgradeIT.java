@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * In the next version, JGroups also reports a different minor version.
  */
 @Timeout(300)
+@Tag("ci")
 final class RollingUpgradeIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Path PATCH =
