@@ -794,7 +794,7 @@
                                     <excludes>
                                         <exclude>**/*$*</exclude>
                                         <exclude>%regex[.*/embedded/architecture/.*]</exclude>
-                                        <exclude>%regex[.*/embedded/internal/(command|shard)/.*]</exclude>
+                                        <exclude>%regex[.*/embedded/internal/(command|shard|transport)/.*]</exclude>
                                     </excludes>
                                 </configuration>
                             </execution>

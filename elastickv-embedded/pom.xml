@@ -125,6 +125,22 @@
                             </target>
                         </configuration>
                     </execution>
+                    <!-- If a class has moved from this module to a layer, the compiler plugin deletes the copy. -->
+                    <execution>
+                        <id>restore-moved-classes</id>
+                        <phase>compile</phase>
+                        <goals>
+                            <goal>run</goal>
+                        </goals>
+                        <configuration>
+                            <target>
+                                <copy todir="${project.build.outputDirectory}" includeEmptyDirs="false">
+                                    <fileset dir="${project.basedir}" includes="*/target/classes/**"/>
+                                    <cutdirsmapper dirs="3"/>
+                                </copy>
+                            </target>
+                        </configuration>
+                    </execution>
                 </executions>
             </plugin>
             <plugin>
