@@ -14,12 +14,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.tools.JavaCompiler;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the README's first code snippet compiles unchanged and runs without JVM flags. */
 @Timeout(120)
+@Tag("slow")
 class ReadmeTest {
 
     private static final int MAX_LINES = 15;

@@ -1,6 +1,5 @@
 /**
- * Serves an Elastickv store to Redis clients. Start with {@link io.elastickv.redis.RedisAdapter}. The adapter depends
- * only on the module {@code elastickv-api}.
+ * Serves an Elastickv store to Redis clients. Start with {@link io.elastickv.redis.RedisAdapter}.
  *
  * <p>Replies and errors match Redis 7.0 byte for byte, with some differences. The manual lists all differences,
  * including these:

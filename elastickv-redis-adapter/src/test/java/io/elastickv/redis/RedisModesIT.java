@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.embedded.LocalCluster;
-import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.ScanArgs;

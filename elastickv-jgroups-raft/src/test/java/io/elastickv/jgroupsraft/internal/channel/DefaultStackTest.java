@@ -35,9 +35,11 @@ import org.jgroups.BytesMessage;
 import org.jgroups.logging.Slf4jLogImpl;
 import org.jgroups.stack.IpAddress;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
+@Tag("slow")
 class DefaultStackTest {
     private static final byte[] HELLO = {1, 2, 3};
 

@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,6 +27,7 @@ import org.slf4j.LoggerFactory;
  * -Dsimulation.trace=true} repeats one seed and prints its messages.
  */
 @Timeout(value = 12, unit = TimeUnit.HOURS)
+@Tag("slow")
 final class ProtocolSimulationTest {
     private static final int DEFAULT_SEEDS = 200;
     private static final int SEEDS_PER_BUG = 2_000;

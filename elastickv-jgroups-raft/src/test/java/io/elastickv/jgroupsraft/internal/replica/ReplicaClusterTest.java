@@ -22,10 +22,12 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests checkpoints, snapshots and leader changes through the public API, with a checkpoint every 64 KiB of log. */
+@Tag("slow")
 class ReplicaClusterTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

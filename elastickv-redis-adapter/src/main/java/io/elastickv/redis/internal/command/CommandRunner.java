@@ -6,7 +6,7 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.Limits;
 import io.elastickv.api.Transaction;
-import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.embedded.internal.shared.KeyEviction;
 import io.elastickv.embedded.internal.shared.NodeInternals;

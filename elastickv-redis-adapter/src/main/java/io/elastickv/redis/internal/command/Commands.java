@@ -1,6 +1,6 @@
 package io.elastickv.redis.internal.command;
 
-import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.KeyEviction;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.redis.internal.command.admin.AclCommands;

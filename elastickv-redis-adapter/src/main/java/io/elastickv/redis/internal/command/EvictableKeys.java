@@ -7,7 +7,7 @@ import io.elastickv.api.Limits;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.WriteResult;
-import io.elastickv.embedded.internal.shared.EvictionMarks;
+import io.elastickv.embedded.internal.collection.EvictionMarks;
 import io.elastickv.embedded.internal.shared.KeyEviction;
 import io.elastickv.redis.internal.command.spec.CommandSpec;
 import java.util.concurrent.CompletableFuture;

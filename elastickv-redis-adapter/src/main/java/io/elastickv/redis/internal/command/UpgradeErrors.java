@@ -1,7 +1,7 @@
 package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.UpgradeStatus;
-import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.redis.internal.command.spec.Handler;

@@ -43,7 +43,10 @@ public enum Backoff {
     LEASE(500, 500),
 
     /** The retry is expensive, or the cause is likely to last. */
-    SLOW(1_000, 60_000);
+    SLOW(1_000, 60_000),
+
+    /** A replica has failed, and each retry loads its whole state. */
+    REOPEN(1_000, 256_000);
 
     /** The source of jitter outside simulations. */
     public static final LongUnaryOperator RANDOM =

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.common;
 
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import java.util.List;
 
 /**

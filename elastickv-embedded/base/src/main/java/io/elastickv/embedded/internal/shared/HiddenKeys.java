@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.shared;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.collection.EvictionMarks;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;

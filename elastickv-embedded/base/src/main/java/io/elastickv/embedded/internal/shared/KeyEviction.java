@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.shared;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.InvalidRequestException;
+import io.elastickv.embedded.internal.collection.EvictionMarks;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 

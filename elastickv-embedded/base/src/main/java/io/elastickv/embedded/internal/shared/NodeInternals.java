@@ -6,7 +6,6 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
 import io.elastickv.api.Transaction;
-import io.elastickv.embedded.internal.common.ClusterFeature;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

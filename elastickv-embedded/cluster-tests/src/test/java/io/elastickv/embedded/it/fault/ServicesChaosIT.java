@@ -102,7 +102,7 @@ final class ServicesChaosIT {
             delimiter = '#',
             value = {
                 "lock # Leases # queue.holders.containsKey(token) # queue.holders.ceilingKey(token) != null # was written twice",
-                "lock # LockQueue # heldPermits += sign # heldPermits += 0 * sign # two holders",
+                "lock # TicketIndex # heldPermits += sign # heldPermits += 0 * sign # two holders",
                 "watch # ChangeLog # position.compareTo(reached) > 0 # position.version() > reached.version() + 1 # never seen",
                 "transaction # HeldIntent # changes || lock.blocksReaders # changes && lock.blocksReaders # not serializable"
             })

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.LocalCluster;
-import io.elastickv.embedded.internal.common.ClusterFeature;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.UnavailableException;
-import io.elastickv.embedded.internal.common.ClusterFeature;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.command.query.CoordinationAnswer;
 import io.elastickv.embedded.internal.command.query.CoordinationQuery;
-import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

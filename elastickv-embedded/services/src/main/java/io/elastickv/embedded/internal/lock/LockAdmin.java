@@ -13,7 +13,7 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.CoordinationCommand;
 import io.elastickv.embedded.internal.command.query.CoordinationAnswer;
 import io.elastickv.embedded.internal.command.query.CoordinationQuery;
-import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

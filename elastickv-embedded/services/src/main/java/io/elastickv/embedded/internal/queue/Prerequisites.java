@@ -2,9 +2,9 @@ package io.elastickv.embedded.internal.queue;
 
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.common.ClusterFeature;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.queue.state.QueueKeys;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 

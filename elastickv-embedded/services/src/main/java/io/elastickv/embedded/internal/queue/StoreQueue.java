@@ -11,7 +11,6 @@ import io.elastickv.api.Transaction;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
-import io.elastickv.embedded.internal.common.ClusterFeature;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.queue.state.QueueAnswer;
 import io.elastickv.embedded.internal.queue.state.QueueHead;
@@ -22,6 +21,7 @@ import io.elastickv.embedded.internal.queue.state.QueueRequest.Enqueue;
 import io.elastickv.embedded.internal.queue.state.QueueRequest.Settlement;
 import io.elastickv.embedded.internal.queue.state.Receipt;
 import io.elastickv.embedded.internal.queue.state.StoredQueue;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.transaction.Bookkeeping;
 import io.elastickv.embedded.internal.transaction.TransactionalQueue;
 import java.time.Duration;
@@ -356,17 +356,17 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
         if (limit < 0) {
             throw ApiMapping.invalid("limit = " + limit + ": must not be negative");
         }
-        return DeadLetters.list(this, limit);
+        return DeadLetterPages.list(this, limit);
     }
 
     @Override
     public long requeueDeadLetters() {
-        return DeadLetters.settleAll(this, Action.REQUEUE);
+        return DeadLetterPages.settleAll(this, Action.REQUEUE);
     }
 
     @Override
     public long purgeDeadLetters() {
-        return DeadLetters.settleAll(this, Action.ACKNOWLEDGE);
+        return DeadLetterPages.settleAll(this, Action.ACKNOWLEDGE);
     }
 
     @Override

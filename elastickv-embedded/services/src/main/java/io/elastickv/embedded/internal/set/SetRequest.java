@@ -5,7 +5,7 @@ import io.elastickv.api.Codecs;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
-import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import java.util.List;
 
 /**

@@ -11,7 +11,7 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
-import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.node.placement;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.common.Answer;
-import io.elastickv.embedded.internal.common.ClusterFeature;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.control.ControlProtocol;
@@ -11,6 +10,7 @@ import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
 import io.elastickv.embedded.internal.placement.driver.Actions;
 import io.elastickv.embedded.internal.placement.driver.Ownership;
 import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import java.util.List;
 import java.util.function.IntFunction;

@@ -107,13 +107,13 @@ final class ReplicaReopener {
             return false;
         }
         if (before == null || now - before.notBeforeNanos > FORGOTTEN_NANOS) {
-            attempts.put(shard, new Attempts(0, now + Backoff.SLOW.firstNanos(), false));
+            attempts.put(shard, new Attempts(0, now + Backoff.REOPEN.firstNanos(), false));
             return false;
         }
         if (now - before.notBeforeNanos < 0) {
             return false;
         }
-        long wait = Backoff.SLOW.nanos(before.count + 1);
+        long wait = Backoff.REOPEN.nanos(before.count + 1);
         attempts.put(shard, new Attempts(before.count + 1, now + wait, true));
         return true;
     }

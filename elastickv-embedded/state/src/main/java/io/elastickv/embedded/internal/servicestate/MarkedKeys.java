@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.servicestate;
 
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.collection.EvictionMarks;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
-import io.elastickv.embedded.internal.shared.EvictionMarks;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;

@@ -22,8 +22,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class CodecTest {
 
     private static final int MUTATIONS_PER_SAMPLE = 3_000;

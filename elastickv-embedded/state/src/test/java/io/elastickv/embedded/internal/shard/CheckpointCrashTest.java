@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
  * Afterwards, a complete checkpoint must exist, and no file may appear corrupt. If the new checkpoint was reported as
  * durable before the fault, that checkpoint must survive.
  */
+@Tag("slow")
 class CheckpointCrashTest {
 
     private final CheckpointFixture shard = new CheckpointFixture(StorageKind.HEAP, 1, 60, 300);

@@ -25,12 +25,14 @@ import java.util.Random;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests corrupt checkpoint files. Loading must never produce a wrong state, and the error message must name the file
  * and the position.
  */
+@Tag("slow")
 class CheckpointDamageTest {
 
     private final CheckpointFixture shard = new CheckpointFixture(StorageKind.HEAP, 2, 20, 100);

@@ -16,6 +16,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * at which the checkpoint was started. Replaying the rest of the log on the loaded state must then produce the same
  * results as the first time.
  */
+@Tag("slow")
 class CheckpointModelTest {
 
     private static final SlotRanges ALL = SlotRanges.of(0, 16383);

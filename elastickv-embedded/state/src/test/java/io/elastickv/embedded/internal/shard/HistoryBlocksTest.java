@@ -36,11 +36,13 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that storing a watch's changes in blocks saves entries and changes nothing else (ADR 0030). */
+@Tag("slow")
 final class HistoryBlocksTest {
     private static final int SLOTS = 64;
     private static final KeySelector ALL = new KeySelector(new byte[0], false);

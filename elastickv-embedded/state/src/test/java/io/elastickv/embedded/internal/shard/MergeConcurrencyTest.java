@@ -33,6 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -40,6 +41,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Splits and merges shards under writes, while other threads read and write checkpoints. Two keys in each slot hold
  * numbers with a constant sum. A key's version must never decrease, whichever shard owns the key.
  */
+@Tag("slow")
 class MergeConcurrencyTest {
 
     private static final long RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(2_500);

@@ -25,12 +25,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests readers that run concurrently with the apply thread. A reader must always see the state between two commands.
  */
+@Tag("slow")
 class ShardConcurrencyTest {
 
     private static final long RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);

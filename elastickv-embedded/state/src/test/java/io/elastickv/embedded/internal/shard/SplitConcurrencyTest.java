@@ -41,6 +41,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -51,6 +52,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * <p>Two keys in each slot hold numbers with a constant sum. A different sum means that the reader saw half of a write,
  * or mixed values from before and after a split.
  */
+@Tag("slow")
 class SplitConcurrencyTest {
 
     private static final long RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(2_500);

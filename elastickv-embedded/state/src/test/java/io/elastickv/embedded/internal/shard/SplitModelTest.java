@@ -13,10 +13,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Compares random commands, retries, splits, merges, concurrent checkpoints and restarts with a model. */
+@Tag("slow")
 class SplitModelTest {
 
     private static final byte[] CONFIGURATION = "who".getBytes(UTF_8);

@@ -26,6 +26,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * against a sorted map, and every read must agree with the map. The test also reads snapshots slowly while the stores
  * are changed, split and merged.
  */
+@Tag("slow")
 class ShardStoreContractTest {
 
     private static final int OPERATIONS = 4_000;

@@ -2,7 +2,7 @@ package io.elastickv.redis.internal.command.pipeline;
 
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
-import io.elastickv.embedded.internal.shared.EvictionMarks;
+import io.elastickv.embedded.internal.collection.EvictionMarks;
 import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.Strings;
 import io.elastickv.redis.internal.resp.Replies;

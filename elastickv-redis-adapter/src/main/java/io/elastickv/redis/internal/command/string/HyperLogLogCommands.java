@@ -3,7 +3,7 @@ package io.elastickv.redis.internal.command.string;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.UnsafeBytes;
-import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.redis.internal.command.CommandException;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.Strings;

@@ -38,11 +38,13 @@ import org.jgroups.protocols.TCPPING;
 import org.jgroups.protocols.UNICAST3;
 import org.jgroups.stack.IpAddress;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 
 @Timeout(60)
+@Tag("slow")
 class ClusterChannelTest {
     private static final int ECHO = 1;
     private final List<TestNode> nodes = new ArrayList<>();

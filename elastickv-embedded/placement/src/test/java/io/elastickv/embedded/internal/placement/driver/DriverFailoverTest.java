@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.Test;
  *   <li>the catalog must match the simulated cluster.
  * </ul>
  */
+@Tag("slow")
 class DriverFailoverTest {
 
     private static final Bytes KEY = Bytes.utf8("k");

@@ -17,9 +17,11 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the planner against nodes with little memory, whose reports lag behind the transfers. */
+@Tag("slow")
 class MemorySimulationTest {
 
     private static final long MIB = 1 << 20;

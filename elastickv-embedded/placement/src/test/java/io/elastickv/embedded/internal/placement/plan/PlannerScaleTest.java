@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
  * are slots, so each slot belongs to several shards. This overlap does not affect the planner as long as no shards are
  * merged.
  */
+@Tag("slow")
 final class PlannerScaleTest {
 
     private static final long NOW = 10_000_000;

@@ -13,12 +13,14 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests the planner in simulated clusters that keep changing. After any sequence of events, a cluster must settle in a
  * balanced and fully replicated state.
  */
+@Tag("slow")
 final class PlannerSimulationTest {
 
     private static final long MIB = 1 << 20;

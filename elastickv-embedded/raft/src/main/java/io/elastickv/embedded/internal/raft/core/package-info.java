@@ -6,6 +6,9 @@
  * <p>The implementation follows Diego Ongaro, "Consensus: Bridging Theory and Practice" (Stanford, 2014). Comments cite
  * that dissertation as "Ongaro" with a section number. This package performs no I/O, reads no clock, starts no thread,
  * and uses only the random generator that the host passes in.
+ *
+ * <p>{@code RaftCore} is the entry point. {@code Elections} requests and grants votes, and {@code Leader} and
+ * {@code Follower} replicate the log.
  */
 @NullMarked
 package io.elastickv.embedded.internal.raft.core;

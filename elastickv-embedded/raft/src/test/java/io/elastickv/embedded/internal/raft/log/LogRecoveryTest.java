@@ -20,11 +20,13 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** Tests the log's file format, and recovery from truncated, corrupt or missing files and from unknown versions. */
 @QuietLog
+@Tag("slow")
 class LogRecoveryTest {
 
     private static final Path DIRECTORY = Path.of("log");

@@ -6,7 +6,7 @@ import io.elastickv.embedded.internal.command.RangeCommand;
 import io.elastickv.embedded.internal.command.field.KeyBounds;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.command.query.RangeQuery;
-import io.elastickv.embedded.internal.common.ClusterFeature;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 
 /** Sends the commands and queries on key ranges, once the cluster version allows them. */
 public final class RangeCalls {

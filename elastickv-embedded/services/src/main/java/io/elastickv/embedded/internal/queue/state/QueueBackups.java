@@ -2,8 +2,8 @@ package io.elastickv.embedded.internal.queue.state;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.common.ClusterFeature;
 import io.elastickv.embedded.internal.queue.state.QueueKeys.Index;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 

@@ -105,7 +105,7 @@ public final class Leases {
      * {@code queue} is the lock's stored entry.
      */
     public static long millisAboveTokens(byte[] queue) {
-        return SystemEntries.decode(queue, TicketQueue::read).millisAboveTokens();
+        return SystemEntries.decode(queue, LegacyTicketQueue::read).millisAboveTokens();
     }
 
     /** Returns the keys whose current values are ephemeral. */
@@ -199,7 +199,7 @@ public final class Leases {
      * permit goes to another request that is about to end.
      */
     private void end(Collection<StoredTicket> tickets, Function<Command, CommandResult> data) {
-        Set<LockQueue> changed = new LinkedHashSet<>();
+        Set<TicketIndex> changed = new LinkedHashSet<>();
         for (StoredTicket ticket : tickets) {
             sessions.remove(ticket);
             if (isQueued(ticket)) {
@@ -213,12 +213,12 @@ public final class Leases {
 
     /** Returns whether the lock with the given {@linkplain #keyOf key} has a holder with the given fencing token. */
     public boolean isHeld(byte[] key, long token) {
-        LockQueue queue = locks.queues.isEmpty() ? null : locks.queues.get(LockQueue.Name.of(nameOf(key)));
+        TicketIndex queue = locks.queues.isEmpty() ? null : locks.queues.get(TicketIndex.Name.of(nameOf(key)));
         if (queue != null && queue.holders.containsKey(token)) {
             return true;
         }
         return token > 0
-                && TicketQueue.load(entries, key).live(entries.now()).stream()
+                && LegacyTicketQueue.load(entries, key).live(entries.now()).stream()
                         .anyMatch(place -> place.token() == token);
     }
 

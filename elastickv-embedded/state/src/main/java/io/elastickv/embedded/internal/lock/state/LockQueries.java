@@ -5,7 +5,7 @@ import io.elastickv.embedded.internal.command.query.CoordinationAnswer;
 import io.elastickv.embedded.internal.command.query.CoordinationAnswer.Holder;
 import io.elastickv.embedded.internal.command.query.CoordinationQuery;
 import io.elastickv.embedded.internal.common.ReservedKeys;
-import io.elastickv.embedded.internal.lock.state.LockQueue.Name;
+import io.elastickv.embedded.internal.lock.state.TicketIndex.Name;
 import io.elastickv.embedded.internal.servicestate.SystemEntries;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +24,7 @@ record LockQueries(SystemEntries entries, Locks locks) {
     private static final int PAGE_ITEMS = 2_000;
 
     CoordinationAnswer.Turn turn(CoordinationQuery.Turn query, long nowMillis) {
-        TicketQueue old = locks.load(query.name());
+        LegacyTicketQueue old = locks.load(query.name());
         boolean stale = old.places.removeIf(place -> place.untilMillis() <= nowMillis);
         if (query.ticket() == 0 && old.holders().isEmpty()) {
             Holder first = firstHolder(query.name(), nowMillis);
@@ -44,8 +44,8 @@ record LockQueries(SystemEntries entries, Locks locks) {
                 .orElse(Holder.NONE);
     }
 
-    private Stream<Holder> holders(Name name, List<TicketQueue.Place> old) {
-        LockQueue queue = locks.queues.get(name);
+    private Stream<Holder> holders(Name name, List<LegacyTicketQueue.Place> old) {
+        TicketIndex queue = locks.queues.get(name);
         Stream<StoredTicket> ofSessions = queue == null ? Stream.empty() : queue.holders.values().stream();
         return Stream.concat(
                 old.stream()
@@ -67,8 +67,8 @@ record LockQueries(SystemEntries entries, Locks locks) {
         List<CoordinationAnswer.Lock> page = new ArrayList<>();
         int items = 0;
         for (Name name : names.tailSet(after, false)) {
-            List<TicketQueue.Place> old = locks.load(name.bytes()).live(nowMillis);
-            LockQueue queue = locks.queues.get(name);
+            List<LegacyTicketQueue.Place> old = locks.load(name.bytes()).live(nowMillis);
+            TicketIndex queue = locks.queues.get(name);
             List<Holder> holders = holders(name, old).toList();
             int tickets = old.size() + (queue == null ? 0 : queue.waiters.size() + queue.holders.size());
             if (tickets > 0) {

@@ -7,8 +7,8 @@ import io.elastickv.embedded.internal.command.LeaseCommand;
 import io.elastickv.embedded.internal.command.field.Blocker;
 import io.elastickv.embedded.internal.command.field.Ticket;
 import io.elastickv.embedded.internal.command.query.CoordinationQuery;
-import io.elastickv.embedded.internal.lock.state.LockQueue.Name;
 import io.elastickv.embedded.internal.lock.state.StoredTicket.State;
+import io.elastickv.embedded.internal.lock.state.TicketIndex.Name;
 import io.elastickv.embedded.internal.servicestate.SystemEntries;
 import io.elastickv.embedded.internal.servicestate.Waiters;
 import io.elastickv.embedded.internal.transaction.state.Intents;
@@ -26,9 +26,9 @@ import java.util.stream.Collectors;
  * Grants the locks and semaphores of a shard in the order of arrival.
  *
  * <p>Each lock has two queues, because there are two formats of lock requests. In the old format (cluster version 2),
- * each request has its own lease and is kept in a {@link TicketQueue}. In the new format, a request shares the lease of
- * its client's session and is kept in a {@link LockQueue}. The {@code TicketQueue} issues the fencing tokens for both
- * formats.
+ * each request has its own lease and is kept in a {@link LegacyTicketQueue}. In the new format, a request shares the
+ * lease of its client's session and is kept in a {@link TicketIndex}. The {@code LegacyTicketQueue} issues the fencing
+ * tokens for both formats.
  *
  * <p>Lock requests in the old format are always served before those in the new format. Serving them first preserves the
  * order of arrival, because a lock refuses further old-format requests while it has any new-format request.
@@ -43,7 +43,7 @@ final class Locks {
     private final LockSessions sessions;
 
     /** Any thread may read this map. */
-    final NavigableMap<Name, LockQueue> queues = new ConcurrentSkipListMap<>();
+    final NavigableMap<Name, TicketIndex> queues = new ConcurrentSkipListMap<>();
 
     /**
      * The time at which to check each lock again, by lock name. A waiter can be queued behind requests in the old
@@ -61,7 +61,7 @@ final class Locks {
 
     /** Adds a stored ticket to the index of its lock. */
     void index(StoredTicket ticket) {
-        queues.computeIfAbsent(Name.of(ticket.name()), LockQueue::new).add(ticket);
+        queues.computeIfAbsent(Name.of(ticket.name()), TicketIndex::new).add(ticket);
     }
 
     /** Must be called after all stored tickets have been indexed. */
@@ -71,15 +71,15 @@ final class Locks {
                 .forEach(queue -> noteRecheck(queue, load(queue.name.bytes())));
     }
 
-    TicketQueue load(byte[] name) {
-        return TicketQueue.load(entries, Leases.keyOf(name));
+    LegacyTicketQueue load(byte[] name) {
+        return LegacyTicketQueue.load(entries, Leases.keyOf(name));
     }
 
     CommandResult acquire(CoordinationCommand.Acquire command) {
         Ticket request = command.ticket();
-        LockQueue queue = queues.computeIfAbsent(Name.of(command.name()), LockQueue::new);
+        TicketIndex queue = queues.computeIfAbsent(Name.of(command.name()), TicketIndex::new);
         grant(queue);
-        TicketQueue old = load(command.name());
+        LegacyTicketQueue old = load(command.name());
         long oldPermits = occupiedPermits(queue.name, old);
         // Permits that a holder has released count as "free" here, even if a prepared transaction still relies on them.
         // Such permits can be granted only when that transaction finishes, but that normally takes just a moment. A
@@ -113,7 +113,7 @@ final class Locks {
     }
 
     /** Returns the status code with which a request is refused, or 0 if the request is admitted. */
-    private long refusal(LockQueue queue, TicketQueue old, Ticket request, boolean mayEnter) {
+    private long refusal(TicketIndex queue, LegacyTicketQueue old, Ticket request, boolean mayEnter) {
         StoredTicket first = queue.first();
         if ((first != null && first.request().capacity() != request.capacity())
                 || old.live(entries.now()).stream()
@@ -126,8 +126,8 @@ final class Locks {
     }
 
     /** Takes a holder or waiter out of its lock, and returns the lock's queue, which the caller must {@link #grant}. */
-    LockQueue withdraw(StoredTicket ticket) {
-        LockQueue queue = Objects.requireNonNull(queues.get(Name.of(ticket.name())));
+    TicketIndex withdraw(StoredTicket ticket) {
+        TicketIndex queue = Objects.requireNonNull(queues.get(Name.of(ticket.name())));
         queue.remove(ticket);
         if (ticket.state().isHeld()) {
             if (isFenced(queue.name, ticket.number())) {
@@ -141,7 +141,7 @@ final class Locks {
     }
 
     /** Grants free permits to the first waiters, and forgets the queue if the queue is empty. */
-    void grant(LockQueue queue) {
+    void grant(TicketIndex queue) {
         recheckAtMillis.remove(queue.name);
         if (queue.isEmpty()) {
             queues.remove(queue.name);
@@ -149,7 +149,7 @@ final class Locks {
         if (queue.waiters.isEmpty()) {
             return;
         }
-        TicketQueue old = load(queue.name.bytes());
+        LegacyTicketQueue old = load(queue.name.bytes());
         long oldPermits = occupiedPermits(queue.name, old);
         boolean granted = false;
         while (!queue.waiters.isEmpty()) {
@@ -177,7 +177,7 @@ final class Locks {
      * stays occupied as long as a prepared (not yet finished) transaction relies on the former holder's fencing token.
      */
     void settle(byte[] name) {
-        LockQueue queue = queues.get(Name.of(name));
+        TicketIndex queue = queues.get(Name.of(name));
         if (queue == null) {
             return;
         }
@@ -211,7 +211,7 @@ final class Locks {
         });
     }
 
-    private void noteRecheck(LockQueue queue, TicketQueue old) {
+    private void noteRecheck(TicketIndex queue, LegacyTicketQueue old) {
         if (!queue.waiters.isEmpty()) {
             old.live(entries.now()).forEach(place -> recheckAtMillis.merge(queue.name, place.untilMillis(), Math::min));
         }
@@ -219,14 +219,14 @@ final class Locks {
 
     /** Ends the grants of all holders, and returns the number of these holders. */
     int forceRelease(byte[] name) {
-        TicketQueue old = load(name);
+        LegacyTicketQueue old = load(name);
         int count = old.expireHolders(entries.now());
         if (count > 0) {
             old.store(entries, Leases.keyOf(name));
             old.places.forEach(place -> waiters.wake(place.ticket().id()));
             holdersChanged(name);
         }
-        LockQueue queue = queues.get(Name.of(name));
+        TicketIndex queue = queues.get(Name.of(name));
         if (queue != null) {
             count += queue.holders.size();
             for (StoredTicket holder : List.copyOf(queue.holders.values())) {
@@ -246,8 +246,8 @@ final class Locks {
      */
     CommandResult execute(LeaseCommand command) {
         byte[] key = Leases.keyOf(command.name());
-        TicketQueue old = TicketQueue.load(entries, key);
-        LockQueue queue = queues.get(Name.of(command.name()));
+        LegacyTicketQueue old = LegacyTicketQueue.load(entries, key);
+        TicketIndex queue = queues.get(Name.of(command.name()));
         boolean joins = command.action() == LeaseCommand.Action.TRY || command.action() == LeaseCommand.Action.QUEUE;
         if (queue != null && joins) {
             return new CoordinationResult.Leased(Ticket.SESSION_REQUIRED);
@@ -278,9 +278,9 @@ final class Locks {
     }
 
     /** Returns the number of permits that the lock's requests of cluster version 2 hold or wait for. */
-    private long occupiedPermits(Name name, TicketQueue old) {
+    private long occupiedPermits(Name name, LegacyTicketQueue old) {
         long permits = 0;
-        for (TicketQueue.Place place : old.places) {
+        for (LegacyTicketQueue.Place place : old.places) {
             if (place.untilMillis() > entries.now() || (place.token() > 0 && isFenced(name, place.token()))) {
                 permits += place.ticket().permits();
             }

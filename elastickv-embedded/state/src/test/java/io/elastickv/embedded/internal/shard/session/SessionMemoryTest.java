@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import java.util.function.LongFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Measures the heap that a shard uses for the sessions of clients that send a burst of writes without waiting for
  * replies and then disappear.
  */
+@Tag("slow")
 class SessionMemoryTest {
 
     /** The default limit of 65,536 in-flight operations, divided among 8 shards. */

@@ -1,4 +1,4 @@
-package io.elastickv.embedded.internal.shared;
+package io.elastickv.embedded.internal.collection;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
@@ -7,7 +7,8 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.Limits;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnsafeBytes;
-import io.elastickv.embedded.internal.collection.Head;
+import io.elastickv.embedded.internal.shared.HiddenKeys;
+import io.elastickv.embedded.internal.shared.KeyEviction;
 import java.util.Arrays;
 
 /**

@@ -9,7 +9,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /** The in-memory index of the session tickets of one lock or semaphore. */
-final class LockQueue {
+final class TicketIndex {
     /** The name of a lock. Names are ordered by slot first. */
     record Name(int slot, byte[] bytes) implements Comparable<Name> {
         static Name of(byte[] bytes) {
@@ -44,7 +44,7 @@ final class LockQueue {
     private long heldPermits;
     private long drainingPermits;
 
-    LockQueue(Name name) {
+    TicketIndex(Name name) {
         this.name = name;
     }
 

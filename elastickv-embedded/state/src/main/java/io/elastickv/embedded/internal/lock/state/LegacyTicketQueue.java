@@ -19,7 +19,7 @@ import java.util.Optional;
  * <p>In the old format, each lock request has its own lease. Whether a lease has expired is decided by the timestamps
  * in the shard's log.
  */
-final class TicketQueue implements Writable {
+final class LegacyTicketQueue implements Writable {
     /**
      * Converts a time in milliseconds to a fencing token. Tokens must keep growing even after a lock's entry, which
      * remembers the last token, has been deleted. Deriving the tokens from the time ensures this.
@@ -36,8 +36,8 @@ final class TicketQueue implements Writable {
     final List<Place> places = new ArrayList<>();
     private long lastToken;
 
-    static TicketQueue read(ByteReader in) {
-        TicketQueue queue = new TicketQueue();
+    static LegacyTicketQueue read(ByteReader in) {
+        LegacyTicketQueue queue = new LegacyTicketQueue();
         queue.lastToken = in.getVarint();
         queue.places.addAll(
                 in.getList(in.getCount(8), () -> new Place(Ticket.read(in), in.getVarint(), in.getVarint())));
@@ -108,9 +108,9 @@ final class TicketQueue implements Writable {
     }
 
     /** Loads the entry with the given key, or returns an empty queue if there is no such entry. */
-    static TicketQueue load(SystemEntries entries, byte[] key) {
-        TicketQueue queue = entries.find(key, TicketQueue::read);
-        return queue == null ? new TicketQueue() : queue;
+    static LegacyTicketQueue load(SystemEntries entries, byte[] key) {
+        LegacyTicketQueue queue = entries.find(key, LegacyTicketQueue::read);
+        return queue == null ? new LegacyTicketQueue() : queue;
     }
 
     /** Writes the entry, or removes the entry if it is no longer needed. */

@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.Map;
 
 /** The blocking operations that page through the dead letters of a queue. */
-final class DeadLetters {
+final class DeadLetterPages {
 
-    private DeadLetters() {}
+    private DeadLetterPages() {}
 
     private static Iterator<Map.Entry<Bytes, MessageTimer>> current(Store store, QueueKeys keys) {
         long nowMillis = store.await(false, here -> QueueReads.leaderMillis(here, keys));

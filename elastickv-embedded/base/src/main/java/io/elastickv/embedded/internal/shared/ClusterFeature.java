@@ -1,6 +1,4 @@
-package io.elastickv.embedded.internal.common;
-
-import io.elastickv.embedded.internal.shared.HiddenKeys;
+package io.elastickv.embedded.internal.shared;
 
 /**
  * The features that a node may use only when all nodes understand them, each with the cluster version that introduced
