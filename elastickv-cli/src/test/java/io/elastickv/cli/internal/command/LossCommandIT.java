@@ -21,10 +21,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that an operator can recover a cluster with the client after two of three nodes are lost. */
+@Tag("ci")
 class LossCommandIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests checkpoints, snapshots and leader changes through the public API, with a checkpoint every 64 KiB of log. */
 @Tag("slow")
+@Tag("ci")
 class ReplicaClusterTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -15,12 +15,14 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests real nodes with quiescent shards. A shard becomes quiescent, and stops sending heartbeats, after being idle for
  * long enough.
  */
+@Tag("ci")
 class QuiescenceIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

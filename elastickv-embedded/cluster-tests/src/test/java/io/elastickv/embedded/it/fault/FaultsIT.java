@@ -35,6 +35,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.Test;
  * must leave the cluster healthy.
  */
 @SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
+@Tag("ci")
 final class FaultsIT {
 
     private static final int SHARDS = 4;

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the features that build on lock sessions: holding many lock requests (tickets) at once, ephemeral entries,
  * observing elections, and the admin calls.
  */
+@Tag("ci")
 final class SessionsIT extends ServicesFixture {
     private static final Duration LONG_LEASE = Duration.ofHours(1);
 

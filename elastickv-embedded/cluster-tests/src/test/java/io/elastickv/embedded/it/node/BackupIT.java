@@ -40,12 +40,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests exporting a whole cluster and importing the backup into another cluster. */
 @Timeout(240)
+@Tag("ci")
 class BackupIT {
 
     private static final Duration LONG = Duration.ofSeconds(60);

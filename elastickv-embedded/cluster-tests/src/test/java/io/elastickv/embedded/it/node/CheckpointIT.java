@@ -43,6 +43,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -56,6 +57,7 @@ import org.junit.jupiter.api.Timeout;
  * </ul>
  */
 @Timeout(180)
+@Tag("ci")
 class CheckpointIT {
 
     private static final long SEGMENT_BYTES = 256 << 10;

@@ -27,12 +27,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests forming a cluster, stopping and restarting its nodes, and the conditions under which a node refuses to start.
  */
+@Tag("ci")
 final class LifecycleIT {
 
     private static Bytes b(String text) {

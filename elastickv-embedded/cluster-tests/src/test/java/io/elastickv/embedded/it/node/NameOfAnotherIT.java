@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * continue to serve requests.
  */
 @SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
+@Tag("ci")
 final class NameOfAnotherIT {
 
     /** How long the test observes the cluster. This is five times the time needed to detect a silent node. */

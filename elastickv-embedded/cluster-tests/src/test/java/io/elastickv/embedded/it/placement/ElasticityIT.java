@@ -51,6 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
  * must split and merge shards.
  */
 @SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
+@Tag("ci")
 final class ElasticityIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

@@ -18,12 +18,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests that the cluster requests more nodes from the application under high load, and releases nodes under low load.
  */
+@Tag("ci")
 final class ScalingIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

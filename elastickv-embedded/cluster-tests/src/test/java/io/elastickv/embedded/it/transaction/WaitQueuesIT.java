@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Test;
  * can lose its wait queue in an election.
  */
 @Tag("alone")
+@Tag("ci")
 final class WaitQueuesIT extends ServicesFixture {
 
     /**

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Timeout;
 /** Tests how a node detects peer processes that are killed or paused. */
 @Timeout(value = 90, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // A failure may block in a socket write.
 @Tag("slow")
+@Tag("ci")
 class PeerProcessTest {
     private static final int ECHO = 1;
     private List<PeerAddress> addresses;

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 @Tag("simulation")
 @Tag("slow")
 @Quiet
+@Tag("ci")
 class ElasticSimulationTest {
 
     private static final long FIRST = Long.getLong("sim.first", 1);

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
  * durable before the fault, that checkpoint must survive.
  */
 @Tag("slow")
+@Tag("ci")
 class CheckpointCrashTest {
 
     private final CheckpointFixture shard = new CheckpointFixture(StorageKind.HEAP, 1, 60, 300);

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Test;
  * and the position.
  */
 @Tag("slow")
+@Tag("ci")
 class CheckpointDamageTest {
 
     private final CheckpointFixture shard = new CheckpointFixture(StorageKind.HEAP, 2, 20, 100);

@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Tests readers that run concurrently with the apply thread. A reader must always see the state between two commands.
  */
 @Tag("slow")
+@Tag("ci")
 class ShardConcurrencyTest {
 
     private static final long RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Compares random commands, retries, splits, merges, concurrent checkpoints and restarts with a model. */
 @Tag("slow")
+@Tag("ci")
 class SplitModelTest {
 
     private static final byte[] CONFIGURATION = "who".getBytes(UTF_8);

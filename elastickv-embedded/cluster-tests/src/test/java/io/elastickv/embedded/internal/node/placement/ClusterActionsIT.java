@@ -27,12 +27,14 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests the requests that the placement driver (the component that splits, merges and moves shards) sends to Raft
  * groups. In these tests, the driver's information about the groups is stale or missing.
  */
+@Tag("ci")
 final class ClusterActionsIT {
 
     private static final int SHARD = 1;

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
  * balanced and fully replicated state.
  */
 @Tag("slow")
+@Tag("ci")
 final class PlannerSimulationTest {
 
     private static final long MIB = 1 << 20;

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("simulation")
 @Tag("slow")
+@Tag("ci")
 class CatchUpSimulationTest {
 
     private static final long FIRST = Long.getLong("sim.seed", Long.getLong("sim.first", 1));

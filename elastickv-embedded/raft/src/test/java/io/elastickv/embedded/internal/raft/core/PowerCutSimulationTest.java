@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("simulation")
 @Tag("slow")
+@Tag("ci")
 class PowerCutSimulationTest {
 
     private static final long SEEDS = Long.getLong("sim.seeds", 1_500);

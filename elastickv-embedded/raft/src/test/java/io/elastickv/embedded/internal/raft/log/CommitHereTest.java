@@ -86,6 +86,7 @@ class CommitHereTest {
      */
     private static void awaitWriterAsleep() {
         Awaitility.await()
+                .pollInterval(Duration.ofMillis(10))
                 .atMost(Duration.ofSeconds(20))
                 .until(() -> Thread.getAllStackTraces().keySet().stream()
                         .anyMatch(thread ->

@@ -27,6 +27,7 @@ import org.slf4j.LoggerFactory;
 /** Tests the log's file format, and recovery from truncated, corrupt or missing files and from unknown versions. */
 @QuietLog
 @Tag("slow")
+@Tag("ci")
 class LogRecoveryTest {
 
     private static final Path DIRECTORY = Path.of("log");
