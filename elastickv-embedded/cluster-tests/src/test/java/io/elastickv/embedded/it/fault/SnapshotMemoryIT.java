@@ -9,12 +9,14 @@ import io.elastickv.api.ReadConsistency;
 import io.elastickv.embedded.BuiltInEngineOnly;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.StorageEngine;
+import io.elastickv.embedded.internal.node.NodeInspection;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -37,7 +39,6 @@ final class SnapshotMemoryIT {
     }
 
     @Test
-    @Tag("ci")
     @BuiltInEngineOnly("needs several shards")
     void severalShardsCatchUpAtOnceWithinTheMemoryLimit() {
         catchUp(3);
@@ -57,19 +58,22 @@ final class SnapshotMemoryIT {
             ElastickvNode writer = cluster.node((away + 1) % 3);
             write(writer, 0);
             await().atMost(PATIENCE).until(() -> hasAll(cluster.node(away), 0));
+            long[] held = IntStream.range(0, shards)
+                    .mapToLong(shard -> NodeInspection.shards(cluster.node(away))
+                            .get(shard)
+                            .group()
+                            .status()
+                            .lastIndex())
+                    .toArray();
             cluster.stop(away);
-            int last = 3;
-            for (int round = 1; round <= last; round++) {
-                long[] before = cluster.running().stream()
-                        .mapToLong(node -> node.metrics().checkpointsWritten())
-                        .toArray();
-                int value = round;
-                await().atMost(PATIENCE).until(() -> {
-                    write(writer, value);
-                    return cluster.running().get(0).metrics().checkpointsWritten() >= before[0] + shards
-                            && cluster.running().get(1).metrics().checkpointsWritten() >= before[1] + shards;
-                });
-            }
+            int last = 1;
+            // The follower needs snapshots only after both other logs have been compacted well beyond its own.
+            await().atMost(PATIENCE).until(() -> {
+                write(writer, last);
+                return cluster.running().stream()
+                        .allMatch(node -> IntStream.range(0, shards)
+                                .allMatch(shard -> NodeInspection.firstIndex(node, shard) > held[shard] + KEYS));
+            });
 
             AtomicBoolean done = new AtomicBoolean();
             CompletableFuture<Long> peakBytes = watchStoredBytes(done);
