@@ -19,7 +19,6 @@
     <properties>
         <module.name>io.elastickv.jgroupsraft</module.name>
         <!-- Most tests of this module wait for half of their time. -->
-        <test.forks>2</test.forks>
         <it.forks>3</it.forks>
     </properties>
 

@@ -174,6 +174,20 @@ public final class PeerTcp extends BasicTCP {
         return destination;
     }
 
+    /**
+     * Looks for an unknown address before JGroups does, which prevents a warning. A view can name a new member just
+     * before discovery delivers the member's address, and the protocols repeat a message that is dropped meanwhile.
+     */
+    @Override
+    protected void sendTo(Address to, byte[] data, int offset, int length) throws Exception {
+        if (!(to instanceof PhysicalAddress)
+                && getPhysicalAddressFromCache(to) == null
+                && who_has_cache.addIfAbsentOrExpired(to)) {
+            fetchResponsesFromDiscoveryProtocol(List.of(to)).done();
+        }
+        super.sendTo(to, data, offset, length);
+    }
+
     @Override
     public void send(Address to, byte[] data, int offset, int length) {
         LinkFilter filter = network.linkFilter();

@@ -32,8 +32,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLContext;
 import org.jgroups.BytesMessage;
+import org.jgroups.EmptyMessage;
 import org.jgroups.logging.Slf4jLogImpl;
 import org.jgroups.stack.IpAddress;
+import org.jgroups.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -82,6 +84,8 @@ class DefaultStackTest {
             awaitTogether(start("a", 0), start("b", 1), start("c", 2));
             assertThat(endpoints.get(0).channel.addressOf("c")).isEqualTo("127.0.0.1:" + ports.get(2));
             assertThat(endpoints.get(0).top.getLog()).isInstanceOf(Slf4jLogImpl.class);
+            // A view can name a new member before discovery has delivered the member's address.
+            endpoints.get(0).top.getTransport().down(new EmptyMessage(UUID.randomUUID()));
             stop();
         } finally {
             root.setLevel(level);
