@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -130,6 +131,26 @@ final class HandOverIT {
                     .untilAsserted(() -> assertThat(staying.cluster().shards())
                             .allSatisfy(shard -> assertThat(shard.replicas()).contains(name)));
             restarted.awaitReady(PATIENCE);
+        }
+    }
+
+    /** This test waits for as long as a restarted node takes a drain for its own interrupted stop. */
+    @Test
+    @Tag("extended")
+    void anOperatorCanDrainANodeThatHasRestartedWithItsDirectory() {
+        try (DisposableCluster cluster = new DisposableCluster(root, builder -> builder.shards(1))) {
+            ElastickvNode crashed = cluster.startReady(1).get(0);
+            String name = crashed.name();
+            cluster.crash(crashed);
+            cluster.start(name, cluster.directoryOf(name), builder -> {}).awaitReady(PATIENCE);
+            ElastickvNode staying = cluster.startReady(1).get(0);
+            Callable<Boolean> isMember = () -> staying.cluster().nodes().stream()
+                    .anyMatch(node -> node.member() && node.name().equals(name));
+            await().during(Duration.ofSeconds(31)).atMost(PATIENCE).until(isMember);
+
+            staying.admin().drainNode(name, PATIENCE);
+
+            await().during(Duration.ofSeconds(5)).atMost(Duration.ofSeconds(30)).until(() -> !isMember.call());
         }
     }
 

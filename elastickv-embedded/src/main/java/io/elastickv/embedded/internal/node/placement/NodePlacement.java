@@ -16,12 +16,14 @@ import io.elastickv.embedded.internal.node.membership.JoinProtocol;
 import io.elastickv.embedded.internal.node.membership.Membership;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.driver.PlacementDriver;
 import io.elastickv.embedded.internal.placement.driver.ScalingRunner;
 import io.elastickv.embedded.internal.placement.load.LoadReporter;
 import io.elastickv.embedded.internal.placement.load.LoadTable;
+import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
 import java.nio.file.Path;
@@ -53,9 +55,13 @@ public final class NodePlacement implements AutoCloseable {
     private static final long SAVE_MILLIS = 5000;
     private static final long FOLLOW_MILLIS = 200;
 
+    /** A drain that begins this long after a restart is not the previous process's, even if the clocks differ. */
+    private static final long RESUME_MILLIS = 30_000;
+
     private final String self;
     private final Runnable rejoin;
     private final boolean resumedDisposable;
+    private final long startMillis;
     private final @Nullable NodeDirectory directory;
     private final Map<Integer, ShardHost> shards;
     private final CatalogMirror catalog;
@@ -92,6 +98,7 @@ public final class NodePlacement implements AutoCloseable {
         Path path = context.config().storage().dataDirectory();
         this.resumedDisposable =
                 context.config().deployment().disposable() && path != null && NodeDirectory.hasCluster(path);
+        this.startMillis = config.wallMillis().getAsLong();
         this.self = config.name();
         this.directory = context.directory();
         this.shards = context.hosts();
@@ -220,10 +227,14 @@ public final class NodePlacement implements AutoCloseable {
     }
 
     /** Handles this node's removal from the cluster. A removed node only forwards requests to the members. */
-    private void released(boolean afterDrain) {
+    private void released(boolean afterDrain, CatalogState before) {
+        CatalogNode last = before.nodes().get(self);
+        boolean drainIsNew = last != null
+                && last.lifecycle() == NodeState.Lifecycle.DRAINING
+                && last.sinceMillis() - startMillis >= RESUME_MILLIS;
         if (closing) {
             LOG.debug("node {} has left the cluster", self);
-        } else if (afterDrain && resumedDisposable) {
+        } else if (afterDrain && resumedDisposable && !drainIsNew) {
             // The previous process may have been killed during its hand-over, and nobody would restart this one.
             LOG.info("node {} was drained although it is not stopping. The node is joining the cluster again", self);
             rejoin.run();
