@@ -121,6 +121,24 @@ final class InstanceLossIT {
     }
 
     @Test
+    @Tag("extended")
+    void theTemporaryDirectoryOfAReplacedInstanceIsDeleted() {
+        try (DisposableCluster cluster = new DisposableCluster(root, builder -> builder.shards(1))) {
+            Path left = root.resolve("elastickv-instance-1");
+            ElastickvNode staying = cluster.startReady(1).get(0);
+            ElastickvNode crashed = cluster.start("crashed", left, builder -> {});
+            crashed.awaitReady(PATIENCE);
+            cluster.crash(crashed);
+            awaitMembers(staying, List.of(staying));
+            assertThat(left).exists();
+
+            cluster.start("next", root.resolve("elastickv-instance-2"), builder -> {});
+
+            await().atMost(PATIENCE).untilAsserted(() -> assertThat(left).doesNotExist());
+        }
+    }
+
+    @Test
     void aSurvivorStopsUntilAnOperatorAcceptsTheLossAndTheLostInstancesCannotReturn() {
         try (DisposableCluster cluster = new DisposableCluster(root, builder -> {})) {
             List<ElastickvNode> nodes = cluster.startReady(3);

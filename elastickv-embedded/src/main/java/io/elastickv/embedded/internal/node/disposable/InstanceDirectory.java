@@ -46,9 +46,14 @@ public final class InstanceDirectory {
      * @throws IllegalStateException if the directory cannot be used
      */
     public static Path choose(@Nullable Path configured, @Nullable String name, @Nullable MeetingPlace place) {
+        return choose(configured, name, place, Path.of(System.getProperty("java.io.tmpdir")));
+    }
+
+    /** Returns the directory to start with, given the parent of all temporary directories. */
+    static Path choose(@Nullable Path configured, @Nullable String name, @Nullable MeetingPlace place, Path parent) {
         InstanceDirectory choice = new InstanceDirectory(place);
         try {
-            Path directory = configured == null ? choice.temporary(name) : choice.prepared(configured);
+            Path directory = configured == null ? choice.temporary(parent, name) : choice.prepared(configured);
             if (place != null && !DataDirectory.hasNode(directory)) {
                 NodeDirectory.arbitratePairs(directory);
             }
@@ -74,8 +79,8 @@ public final class InstanceDirectory {
         return directory;
     }
 
-    private Path temporary(@Nullable String name) throws IOException {
-        Path fresh = Files.createTempDirectory(PREFIX);
+    private Path temporary(Path parent, @Nullable String name) throws IOException {
+        Path fresh = Files.createTempDirectory(parent, PREFIX);
         UserPrincipal user = Files.getOwner(fresh);
         Path chosen = fresh;
         patient = true;
@@ -105,8 +110,7 @@ public final class InstanceDirectory {
     /** Returns whether the cluster waits for a leftover directory, and deletes the directory if nobody does. */
     private boolean isResumable(Path left, UserPrincipal user) {
         try {
-            if (!Files.isDirectory(left, LinkOption.NOFOLLOW_LINKS)
-                    || !Files.getOwner(left).equals(user)) {
+            if (!isDirectoryOf(left, user)) {
                 return false;
             }
 
@@ -182,6 +186,45 @@ public final class InstanceDirectory {
         return record;
     }
 
+    private static boolean isDirectoryOf(Path path, UserPrincipal user) throws IOException {
+        return Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)
+                && Files.getOwner(path).equals(user);
+    }
+
+    private static boolean isTemporary(Path directory) {
+        return String.valueOf(directory.getFileName()).startsWith(PREFIX);
+    }
+
+    /**
+     * Deletes the temporary directories beside {@code own} whose nodes the cluster has removed. A start cannot decide
+     * that from the record, which also lacks a member that joined while the meeting place was down.
+     */
+    static void discardReplaced(Path own, ClusterLayout current) {
+        if (!isTemporary(own)) {
+            return;
+        }
+        try (DirectoryStream<Path> all = Files.newDirectoryStream(own.resolveSibling("."), PREFIX + "*")) {
+            UserPrincipal user = Files.getOwner(own);
+            for (Path left : all) {
+                if (isDirectoryOf(left, user) && isReplaced(left, current)) {
+                    discard(left);
+                }
+            }
+        } catch (IOException | RuntimeException e) {
+            LOG.debug("Cannot inspect the directories beside {}.", own, e);
+        }
+    }
+
+    private static boolean isReplaced(Path directory, ClusterLayout current) {
+        NodeDirectory.Stored stored = NodeDirectory.peek(directory);
+        ClusterLayout layout = stored == null ? null : stored.layout();
+        return stored != null
+                && layout != null
+                && layout.clusterIdText().equals(current.clusterIdText())
+                && layout.isOlderThan(current)
+                && current.member(stored.name()).isEmpty();
+    }
+
     /** Deletes the data of a node that has handed it over. A temporary directory is deleted too. */
     public static void discard(Path directory) {
         try {
@@ -191,7 +234,7 @@ public final class InstanceDirectory {
                 }
                 empty(directory);
             }
-            if (String.valueOf(directory.getFileName()).startsWith(PREFIX)) {
+            if (isTemporary(directory)) {
                 deleteQuietly(directory);
             }
         } catch (IOException e) {

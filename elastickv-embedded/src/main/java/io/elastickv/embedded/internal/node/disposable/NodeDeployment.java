@@ -9,9 +9,12 @@ import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
+import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.Member;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -34,6 +37,7 @@ public final class NodeDeployment {
     private static final Logger LOG = LoggerFactory.getLogger(NodeDeployment.class);
     private static final long TICK_MILLIS = 250;
     private static final long SIZE_CHECK_MILLIS = 10_000;
+    private static final long SWEEP_MILLIS = 5_000;
     private static final long UNLIST_NANOS = 2_000_000_000L;
 
     private final NodeAccess access;
@@ -47,6 +51,9 @@ public final class NodeDeployment {
     private final OncePerInterval sizeWarnings = new OncePerInterval(Duration.ofHours(1));
     private final long startMillis;
     private volatile boolean dataIsNeeded = true;
+
+    /** The members at the last search for leftover directories. Used only by the control thread. */
+    private List<Member> sweptMembers = List.of();
 
     private NodeDeployment(NodeAccess access) {
         this.access = access;
@@ -103,6 +110,17 @@ public final class NodeDeployment {
         }
         if (settings.disposable()) {
             threads.every(SIZE_CHECK_MILLIS, this::warnIfTooLarge);
+            threads.every(SWEEP_MILLIS, this::sweepDirectories);
+        }
+    }
+
+    private void sweepDirectories() {
+        ClusterLayout layout = access.membership().layout();
+        if (layout != null
+                && !layout.members().equals(sweptMembers)
+                && access.watch().missing().isEmpty()) {
+            sweptMembers = layout.members();
+            jobs.execute(() -> InstanceDirectory.discardReplaced(directory(), layout));
         }
     }
 
