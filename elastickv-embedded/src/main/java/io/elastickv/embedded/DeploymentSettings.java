@@ -74,19 +74,25 @@ final class DeploymentSettings {
         return Objects.requireNonNullElse(backupInterval, DEFAULT.backupInterval());
     }
 
-    /** Returns the network settings with what the meeting place provides. Blocks if the secret is generated. */
-    NetworkSettings connect(NetworkSettings configured, boolean storageless) {
+    /** Fetches the generated secret from the meeting place, or returns null if no secret is generated. Blocks. */
+    @Nullable
+    String generatedSecret() {
+        return meetingPlace != null && generatesSecret ? RecordLookups.sharedSecret(meetingPlace) : null;
+    }
+
+    /** Returns the network settings with what the meeting place provides. */
+    NetworkSettings connect(NetworkSettings configured, boolean storageless, @Nullable String secret) {
         NetworkSettings network = configured.copy();
         if (meetingPlace != null && storageless && !network.hasContacts()) {
             network.discovery = RecordLookups.discovery(meetingPlace);
         }
-        if (meetingPlace != null && generatesSecret) {
-            network.tls = Tls.of(Tls.sharedSecret(RecordLookups.sharedSecret(meetingPlace)));
+        if (secret != null) {
+            network.tls = Tls.of(Tls.sharedSecret(secret));
         }
         return network;
     }
 
-    NodeConfig.Deployment config(boolean storageless) {
+    NodeConfig.Deployment config(boolean storageless, @Nullable String secret) {
         return new NodeConfig.Deployment(
                 disposable && !storageless,
                 meetingPlace,
@@ -94,6 +100,7 @@ final class DeploymentSettings {
                 retainedBackups,
                 acceptsLoss,
                 handOverTimeout,
-                Objects.requireNonNullElse(closesOnShutdown, disposable));
+                Objects.requireNonNullElse(closesOnShutdown, disposable),
+                secret == null ? null : () -> secret);
     }
 }

@@ -917,9 +917,10 @@ public final class Elastickv {
         SettingChecks.between("replaceDeadNodesAfter", replaceAfter, Duration.ofSeconds(1), Duration.ofDays(30));
         SettingChecks.between("watchHistoryMaxAge", watchHistoryMaxAge, Duration.ofSeconds(1), Duration.ofDays(365));
         SettingChecks.between("electionTimeout", electionTimeout, Duration.ofMillis(100), Duration.ofMinutes(1));
+        String secret = deployment.generatedSecret();
         return new NodeConfig(
                 nodeName,
-                deployment.connect(network, storageless).check(directory),
+                deployment.connect(network, storageless, secret).check(directory),
                 new NodeConfig.Storage(
                         directory,
                         durability,
@@ -939,7 +940,7 @@ public final class Elastickv {
                         callbackExecutor),
                 new NodeConfig.Placement(
                         zone, shards, replicationFactor, replaceAfter.toMillis(), spreading, driving, scaling),
-                deployment.config(storageless),
+                deployment.config(storageless, secret),
                 wallMillis);
     }
 

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -153,6 +154,8 @@ public record NodeConfig(
      * @param acceptsLoss whether the cluster continues after a loss of data without an operator
      * @param handOverTimeout how long closing the node may wait for the hand-over
      * @param closesOnShutdown whether a shutdown hook closes the node
+     * @param generatedSecret supplies the secret from the meeting place, or is null if the node uses no such secret. A
+     *     string would appear in {@code toString}.
      */
     public record Deployment(
             boolean disposable,
@@ -161,11 +164,12 @@ public record NodeConfig(
             int retainedBackups,
             boolean acceptsLoss,
             Duration handOverTimeout,
-            boolean closesOnShutdown) {
+            boolean closesOnShutdown,
+            @Nullable Supplier<String> generatedSecret) {
 
         /** The settings of a node that keeps its data directory and has no meeting place. */
         public static final Deployment DEFAULT =
-                new Deployment(false, null, Duration.ofMinutes(15), 4, false, Duration.ofSeconds(25), false);
+                new Deployment(false, null, Duration.ofMinutes(15), 4, false, Duration.ofSeconds(25), false, null);
     }
 
     /** The default number of shards of a new cluster. */

@@ -112,6 +112,7 @@ public final class NodeDirectory extends DataDirectory implements ReplicaRecords
     public static List<String> contents() {
         return List.of(
                 "export",
+                ToolArguments.FILE,
                 CHECKPOINTS,
                 WAL,
                 HeldReplicas.FILE,

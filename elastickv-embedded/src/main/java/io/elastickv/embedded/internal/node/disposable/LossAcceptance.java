@@ -72,7 +72,8 @@ public final class LossAcceptance {
     private Answer askSeeds(long deadlineNanos) {
         Set<PeerAddress> seeds = new LinkedHashSet<>(config.network().contacts().listed());
         seeds.addAll(channel.discovered().others());
-        Answer best = Answer.later("none of " + seeds + " answers" + String.join("; ", channel.refusals()));
+        String refusals = String.join("; ", channel.refusals());
+        Answer best = Answer.later("none of " + seeds + " answers" + (refusals.isEmpty() ? "" : "; " + refusals));
         for (PeerAddress seed : seeds) {
             Answer answer = ask(seed, Math.max(1, Math.min(ATTEMPT_NANOS, deadlineNanos - System.nanoTime())));
             if (answer != null && answer.state() == Answer.State.DONE) {

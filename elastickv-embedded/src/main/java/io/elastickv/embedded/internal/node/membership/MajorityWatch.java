@@ -5,6 +5,7 @@ import io.elastickv.api.ClusterListener;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.Peers;
+import io.elastickv.embedded.internal.node.directory.ToolArguments;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardMembers;
 import io.elastickv.embedded.internal.raft.MemberId;
@@ -12,11 +13,14 @@ import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.table.ShardRoute;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
 import io.elastickv.embedded.internal.transport.PeerAddress;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -131,10 +135,27 @@ public final class MajorityWatch {
         PeerAddress address = channel.localAddress();
         String connection = " --seeds " + address + " --host " + address.host();
         if (config.deployment().disposable() && config.deployment().meetingPlace() != null) {
-            return "accept the loss of data with admin().acceptLoss or with: elastickv accept-loss" + connection;
+            return "accept the loss of data with admin().acceptLoss or " + tool() + " accept-loss" + connection;
         }
-        return "accept the loss of data with admin().goOnWithout or with: elastickv go-on-without --accept-loss "
+        return "accept the loss of data with admin().goOnWithout or " + tool() + " go-on-without --accept-loss "
                 + String.join(" ", nodes) + connection;
+    }
+
+    /** Returns the advice up to the command's name. The operator does not know a generated secret. */
+    private String tool() {
+        Supplier<String> secret = config.deployment().generatedSecret();
+        Path directory = config.storage().dataDirectory();
+        if (secret == null || directory == null) {
+            return "with: elastickv";
+        }
+        try {
+            return "on this instance, as the application's user, with: elastickv "
+                    + ToolArguments.write(directory, secret.get());
+        } catch (IOException e) {
+            LOG.debug("Cannot write the arguments for the tool.", e);
+            return "set ELASTICKV_SHARED_SECRET to the field 'secret' of the meeting place's record 'cluster',"
+                    + " and run: elastickv";
+        }
     }
 
     private void raise(String what, String advice) {
@@ -150,6 +171,10 @@ public final class MajorityWatch {
     private void clear() {
         if (problem != null) {
             problem = null;
+            Path directory = config.storage().dataDirectory();
+            if (directory != null) {
+                ToolArguments.delete(directory);
+            }
             LOG.info("node {}: the cluster is available again", config.name());
             if (config.deployment().disposable()) {
                 events.fire(new ClusterEvent.MajorityRestored());

@@ -98,7 +98,7 @@ final class ModelNode implements LocalNode {
         this.impairedUntil = process.nanos();
         this.hasContacts = directory.state != null;
         NodeConfig.Deployment settings = new NodeConfig.Deployment(
-                true, link, Duration.ofSeconds(20), 2, sim.automatic, HAND_OVER_TIMEOUT, true);
+                true, link, Duration.ofSeconds(20), 2, sim.automatic, HAND_OVER_TIMEOUT, true, null);
         this.loop = new MeetingLoop(
                 new Surroundings(this, settings, process, this::wallMillis, process),
                 new RecordStore(link, link, process, this::wallMillis, "w" + sim.nextNumber()),
