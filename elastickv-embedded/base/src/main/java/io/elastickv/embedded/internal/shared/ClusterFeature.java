@@ -96,6 +96,9 @@ public enum ClusterFeature {
     /** The eviction of keys from full nodes. */
     EVICTION(4),
 
+    /** One command that deletes many entries of a bounded map. */
+    BULK_DELETES(4),
+
     /** Deduplication, size limits, rejection reasons and access by message ID in queues. */
     EXTENDED_QUEUES(4),
 

@@ -6,17 +6,20 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Condition;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
+import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.WriteResult;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.CoordinationResult;
+import io.elastickv.embedded.internal.command.DeleteUnchanged;
 import io.elastickv.embedded.internal.command.LeaseCommand;
 import io.elastickv.embedded.internal.command.field.Ticket;
 import io.elastickv.embedded.internal.command.query.SlotQuery.Entries.Detail;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.map.AgeSample.Age;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.watch.EntryPage;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -92,11 +95,37 @@ final class MapEviction {
     /** Counts again before evicting, because another node may have evicted until just before the lock was acquired. */
     private CompletableFuture<Long> evict() {
         return pages.count()
-                .thenCompose(size -> size <= maxEntries
-                        ? CompletableFuture.completedFuture(0L)
-                        : sample(size)
-                                .thenCompose(
-                                        ages -> delete(ages.oldest(size - keptEntries, size), size - keptEntries)));
+                .thenCompose(size -> size <= maxEntries ? CompletableFuture.completedFuture(0L) : evict(size));
+    }
+
+    private CompletableFuture<Long> evict(long size) {
+        Listing listing = new Listing(size <= AgeSample.CAPACITY);
+        long excess = size - keptEntries;
+        return sample(size, listing).thenCompose(ages -> delete(ages.oldest(excess, size), excess, listing));
+    }
+
+    /** Keeps the pages of a sample that includes the whole map, so that a small map is listed only once. */
+    private static final class Listing {
+        private static final int MAX_BYTES = 4 << 20;
+        private static final int ENTRY_BYTES = 160;
+
+        final List<EntryPage> pages = new ArrayList<>();
+        boolean complete;
+        private long bytes;
+
+        Listing(boolean complete) {
+            this.complete = complete;
+        }
+
+        void add(EntryPage page) {
+            page.entries().keySet().forEach(key -> bytes += ENTRY_BYTES + key.length());
+            complete &= bytes <= Math.min(MAX_BYTES, Runtime.getRuntime().maxMemory() / 128);
+            if (complete) {
+                pages.add(page);
+            } else {
+                pages.clear();
+            }
+        }
     }
 
     /**
@@ -107,7 +136,7 @@ final class MapEviction {
      * over the slots. If the sample from each shard's first few slots shows an uneven spread, the remaining slots are
      * read too.
      */
-    private CompletableFuture<AgeSample> sample(long size) {
+    private CompletableFuture<AgeSample> sample(long size, Listing listing) {
         double share = Math.min(1, Math.max(LEAST_SAMPLED_SHARE, (double) AgeSample.CAPACITY / size));
         List<SlotRange> firstSlots = new ArrayList<>();
         List<SlotRange> otherSlots = new ArrayList<>();
@@ -124,6 +153,7 @@ final class MapEviction {
         AgeSample ages = new AgeSample(new SplittableRandom(ticket.id()));
         Function<EntryPage, CompletableFuture<Long>> add = page -> {
             page.entries().entrySet().forEach(entry -> ages.add(KeySlot.of(entry.getKey()), ageOf(entry)));
+            listing.add(page);
             return CompletableFuture.completedFuture(page.count());
         };
         return sumWhileLocked(firstSlots, add)
@@ -135,9 +165,9 @@ final class MapEviction {
      * Deletes at most {@code limit} old entries. An entry that is overwritten after this method has read its version is
      * kept.
      */
-    private CompletableFuture<Long> delete(Predicate<Age> isOld, long limit) {
+    private CompletableFuture<Long> delete(Predicate<Age> isOld, long limit, Listing listing) {
         AtomicLong remaining = new AtomicLong(limit);
-        return sumWhileLocked(pages.slotsByShard(), page -> {
+        Function<EntryPage, CompletableFuture<Long>> deleteOld = page -> {
             var victims = page.entries().entrySet().stream()
                     .filter(entry -> isOld.test(ageOf(entry)))
                     .sorted(Comparator.comparingLong(entry -> entry.getValue().version()))
@@ -145,12 +175,31 @@ final class MapEviction {
                     .toList();
             remaining.addAndGet(-victims.size());
             return deleteIfUnchanged(victims);
-        });
+        };
+        if (!listing.complete) {
+            return sumWhileLocked(pages.slotsByShard(), deleteOld);
+        }
+        CompletableFuture<Long> total = CompletableFuture.completedFuture(0L);
+        for (EntryPage page : listing.pages) {
+            total = total.thenCompose(before -> whileLocked(page, deleteOld).thenApply(count -> before + count));
+        }
+        return total;
     }
 
     private CompletableFuture<Long> deleteIfUnchanged(List<Map.Entry<Bytes, VersionedValue>> victims) {
         if (victims.isEmpty()) {
             return CompletableFuture.completedFuture(0L);
+        }
+        if (store.isActive(ClusterFeature.BULK_DELETES)) {
+            List<byte[]> keys = victims.stream()
+                    .map(victim -> UnsafeBytes.array(victim.getKey()))
+                    .toList();
+            List<Long> versions =
+                    victims.stream().map(victim -> victim.getValue().version()).toList();
+            // The victims are from one page, and so from one shard. After a split, the next eviction finds the skipped
+            // keys.
+            return store.write(new DeleteUnchanged(KeySlot.of(keys.get(0)), keys, versions))
+                    .thenApply(result -> ((CommandResult.Count) result).count());
         }
         int end = Math.min(DELETES_AT_A_TIME, victims.size());
         return Futures.all(victims.subList(0, end).stream().map(this::deleteIfUnchanged))
@@ -175,14 +224,14 @@ final class MapEviction {
      */
     private CompletableFuture<Long> sumWhileLocked(
             List<SlotRange> slots, Function<EntryPage, CompletableFuture<Long>> action) {
-        return pages.sum(
-                slots,
-                Detail.KEYS,
-                page -> store.nanoTime() - renewedNanos < RENEWAL_NANOS
-                        ? action.apply(page)
-                        : acquire(LeaseCommand.Action.RENEW)
-                                .thenCompose(
-                                        held -> held ? action.apply(page) : CompletableFuture.completedFuture(0L)));
+        return pages.sum(slots, Detail.KEYS, page -> whileLocked(page, action));
+    }
+
+    private CompletableFuture<Long> whileLocked(EntryPage page, Function<EntryPage, CompletableFuture<Long>> action) {
+        return store.nanoTime() - renewedNanos < RENEWAL_NANOS
+                ? action.apply(page)
+                : acquire(LeaseCommand.Action.RENEW)
+                        .thenCompose(held -> held ? action.apply(page) : CompletableFuture.completedFuture(0L));
     }
 
     private CompletableFuture<Boolean> acquire(LeaseCommand.Action action) {

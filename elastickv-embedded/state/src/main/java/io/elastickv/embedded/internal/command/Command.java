@@ -284,7 +284,8 @@ public sealed interface Command extends Encodable {
 
     /** A command that names its slot explicitly, such as the commands of watches, locks and transactions. */
     sealed interface OnSlot extends Command
-            permits TransactionCommand,
+            permits DeleteUnchanged,
+                    TransactionCommand,
                     CoordinationCommand,
                     HistoryCommand,
                     RestoreMarker,
@@ -527,6 +528,7 @@ public sealed interface Command extends Encodable {
             case 53 -> new OwnershipCommand.DiscardCopy(CopyId.read(in));
             case 90 -> HiddenCommand.ClearSpace.read(in);
             case 91 -> HiddenCommand.DropPages.read(in);
+            case 92 -> DeleteUnchanged.read(in);
             default -> throw new MalformedMessageException("unknown command type " + type);
         };
     }

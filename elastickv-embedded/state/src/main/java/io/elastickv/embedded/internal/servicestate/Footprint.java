@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.servicestate;
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CoordinationCommand;
+import io.elastickv.embedded.internal.command.DeleteUnchanged;
 import io.elastickv.embedded.internal.command.HiddenCommand;
 import io.elastickv.embedded.internal.command.RangeCommand;
 import io.elastickv.embedded.internal.command.TransactionCommand;
@@ -95,6 +96,8 @@ public record Footprint(
         } else if (command instanceof Command.PutAll all) {
             return ofKeys(null, all.keys(), true);
         } else if (command instanceof Command.DeleteAll all) {
+            return ofKeys(null, all.keys(), true);
+        } else if (command instanceof DeleteUnchanged all) {
             return ofKeys(null, all.keys(), true);
         } else if (command instanceof Command.AtomicBatch batch) {
             return ofBatches(null, List.of(batch), true);

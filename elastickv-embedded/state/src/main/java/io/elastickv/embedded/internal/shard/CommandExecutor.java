@@ -14,6 +14,7 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.CommandResult.BatchDone;
 import io.elastickv.embedded.internal.command.CommandResult.Count;
 import io.elastickv.embedded.internal.command.CommandResult.Written;
+import io.elastickv.embedded.internal.command.DeleteUnchanged;
 import io.elastickv.embedded.internal.command.Patch;
 import io.elastickv.embedded.internal.command.RangeCommand;
 import io.elastickv.embedded.internal.command.field.CommandLimits;
@@ -109,6 +110,9 @@ final class CommandExecutor {
         if (command instanceof RangeCommand.Delete range) {
             meter.wrote(range.slot());
             return new Count(system.removeRange(range.slot(), KeyRanges.accessible(range.keys())));
+        }
+        if (command instanceof DeleteUnchanged all) {
+            return deleteUnchanged(now, all);
         }
         if (command instanceof Command.EvictExpired evict) {
             return evict(now, evict.keys());
@@ -400,6 +404,18 @@ final class CommandExecutor {
             }
         }
         return new Count(evicted);
+    }
+
+    private Count deleteUnchanged(long now, DeleteUnchanged all) {
+        long deleted = 0;
+        for (int i = 0; i < all.keys().size(); i++) {
+            Delete one = new Delete(
+                    all.keys().get(i), new Precondition.VersionIs(all.versions().get(i)), false);
+            if (onSlot(one.key(), slot -> delete(now, slot, one)) instanceof Written written && written.applied()) {
+                deleted++;
+            }
+        }
+        return new Count(deleted);
     }
 
     private static boolean holds(ExpiryRule rule, long old, long changed) {

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.shard;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.CoordinationCommand;
+import io.elastickv.embedded.internal.command.DeleteUnchanged;
 import io.elastickv.embedded.internal.command.HiddenCommand;
 import io.elastickv.embedded.internal.command.HistoryCommand;
 import io.elastickv.embedded.internal.command.RangeCommand;
@@ -58,6 +59,8 @@ final class ServiceExecutor {
             return new TransactionResult.Regroup(owned.startOfRun(command.slot()), owned.endOfRun(command.slot()));
         } else if (command instanceof CoordinationCommand lease) {
             return system.leases.execute(lease, this::onData);
+        } else if (command instanceof DeleteUnchanged) {
+            return onData(command);
         } else if (command instanceof RangeCommand range) {
             return onRange(range);
         } else if (command instanceof HiddenCommand removal) {

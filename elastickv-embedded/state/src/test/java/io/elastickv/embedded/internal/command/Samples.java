@@ -121,6 +121,7 @@ final class Samples {
                         new Patch(b("d"), new Precondition.Unchanged(3, 0), 100, b("x"), 200, ExpiryChange.KEEP),
                         new Command.Expire(b("c"), new ExpiryChange.After(5), ExpiryRule.IF_ANY))));
         commands.add(new Command.AtomicBatch(List.of(), List.of()));
+        commands.add(new DeleteUnchanged(300, List.of(b("a"), b("bb")), List.of(1L, Long.MAX_VALUE)));
         commands.add(new Command.Clear());
         commands.add(new Command.ClearAround(16383));
         commands.addAll(rangeCommands());
