@@ -48,6 +48,8 @@ final class StorageRun {
      */
     private static final int MAX_BULK_ROUNDS = 3;
 
+    private static final int INDEX_WINDOWS = 20;
+
     /** One round of a row. */
     private interface Round {
         double measure() throws IOException, InterruptedException;
@@ -116,6 +118,10 @@ final class StorageRun {
             try (SingleNode node = SingleNode.startWithoutRoutineCheckpoints(engine, directory.resolve("map"))) {
                 fill.putInto(node.map());
                 SampledCosts costs = new SampledCosts(node, entries, window);
+                if (wants(StorageRow.MAP_RANGE)) {
+                    // Repeated ranges make the node build an index, which the node checks for every five seconds.
+                    new SampledCosts(node, entries, window.multipliedBy(INDEX_WINDOWS)).mapRange();
+                }
                 alternate(Map.of(
                         StorageRow.MAP_SCAN, costs::mapScan,
                         StorageRow.MAP_SIZE, costs::mapSize,

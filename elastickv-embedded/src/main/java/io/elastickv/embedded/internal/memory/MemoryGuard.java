@@ -191,6 +191,12 @@ public final class MemoryGuard {
         return full;
     }
 
+    /** Returns the used fraction of the memory that holds the entries. May be called from any thread. */
+    public double usedFraction() {
+        MemoryInfo usage = usage();
+        return full ? 1 : (double) usage.usedBytes() / usage.limitBytes().orElse(Long.MAX_VALUE);
+    }
+
     /** Returns how much more data the node can take before it is full. Any thread may call this. */
     public MemoryRoom room() {
         return room(droppableBytes);

@@ -207,7 +207,8 @@ public final class NodeStorage implements AutoCloseable {
         threads.everyUnlessIdle(NodeCheckpoints.POLL_MILLIS, checkpoints::poll);
         threads.everyUnlessIdle(NodeCheckpoints.POLL_MILLIS, replicas::checkChildren);
         threads.everyUnlessIdle(
-                NodeCheckpoints.POLL_MILLIS, new StorageUpkeep(this::states, threads.upkeep(), System::nanoTime)::poll);
+                NodeCheckpoints.POLL_MILLIS,
+                new StorageUpkeep(this::states, memory::usedFraction, threads.upkeep(), System::nanoTime)::poll);
         threads.everyUnlessIdle(REPAIR_MILLIS, replicas::reopenFailed);
         keepLocked(directory, threads, lost);
     }

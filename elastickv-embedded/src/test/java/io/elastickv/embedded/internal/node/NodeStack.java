@@ -290,7 +290,7 @@ public final class NodeStack {
                 new LocalReplicas.Workers(host::later, host::later, host::control),
                 host::nanos);
         this.storageUpkeep = new StorageUpkeep(
-                () -> hosts.values().stream().map(ShardHost::stateMachine).toList(), host::later, host::nanos);
+                () -> hosts.values().stream().map(ShardHost::stateMachine).toList(), () -> 0, host::later, host::nanos);
         checkpointer.excludeWhile(group -> {
             ShardHost replica = hosts.get(group);
             return replica != null && !replica.stateMachine().unsafeChildren().isEmpty();

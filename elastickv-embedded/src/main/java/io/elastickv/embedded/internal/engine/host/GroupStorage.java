@@ -96,8 +96,8 @@ final class GroupStorage implements AutoCloseable {
                 fullnessChanged.run();
             }
         });
-        StorageUpkeep upkeep =
-                new StorageUpkeep(() -> List.of(shard.stateMachine()), threads.upkeep(), System::nanoTime);
+        StorageUpkeep upkeep = new StorageUpkeep(
+                () -> List.of(shard.stateMachine()), memory::usedFraction, threads.upkeep(), System::nanoTime);
         threads.every(POLL_MILLIS, upkeep::poll);
         directory.onDescriptorShortage(() -> threads.runEssentialTasksWhile(directory::isWaitingForDescriptor));
         directory.waitForDescriptors(true);

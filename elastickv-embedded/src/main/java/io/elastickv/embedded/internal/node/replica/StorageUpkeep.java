@@ -7,6 +7,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -34,6 +35,7 @@ public final class StorageUpkeep {
     private static final int STEPS_PER_TURN = 100;
 
     private final Supplier<Collection<ShardStateMachine>> shards;
+    private final DoubleSupplier memoryUse;
     private final Executor executor;
     private final LongSupplier nanos;
     private final AtomicBoolean running = new AtomicBoolean();
@@ -46,7 +48,12 @@ public final class StorageUpkeep {
      * @param executor runs tasks that may take some milliseconds
      * @param nanos a monotonic clock
      */
-    public StorageUpkeep(Supplier<Collection<ShardStateMachine>> shards, Executor executor, LongSupplier nanos) {
+    public StorageUpkeep(
+            Supplier<Collection<ShardStateMachine>> shards,
+            DoubleSupplier memoryUse,
+            Executor executor,
+            LongSupplier nanos) {
+        this.memoryUse = memoryUse;
         this.shards = shards;
         this.executor = executor;
         this.nanos = nanos;
@@ -102,12 +109,14 @@ public final class StorageUpkeep {
     }
 
     /** Gives each shard one turn, and returns whether any shard had work. */
-    private static boolean takeTurns(Collection<ShardStateMachine> current, boolean compact) {
+    private boolean takeTurns(Collection<ShardStateMachine> current, boolean compact) {
+        double used = compact ? memoryUse.getAsDouble() : 0;
         boolean more = false;
         for (ShardStateMachine shard : current) {
             try {
                 if (compact) {
                     shard.compact();
+                    shard.reviewIndexes(used);
                 }
                 for (int step = 0; step < STEPS_PER_TURN && shard.maintain(); step++) {
                     more = true;

@@ -29,7 +29,7 @@ class StorageUpkeepTest {
             0, 1, SlotRanges.of(0, KeySlot.COUNT - 1), StorageKind.OFF_HEAP, StorageOptions.DEFAULTS);
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private long nanos;
-    private final StorageUpkeep upkeep = new StorageUpkeep(() -> List.of(shard), tasks::add, () -> nanos);
+    private final StorageUpkeep upkeep = new StorageUpkeep(() -> List.of(shard), () -> 0, tasks::add, () -> nanos);
 
     @BeforeEach
     void fill() {

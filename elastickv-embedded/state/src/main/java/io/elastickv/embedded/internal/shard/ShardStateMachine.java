@@ -235,6 +235,16 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         state.store.compact();
     }
 
+    /** See {@link ShardStore#reviewIndexes}. May be called from any thread that is allowed to block. */
+    public void reviewIndexes(double memoryUse) {
+        state.store.reviewIndexes(memoryUse);
+    }
+
+    /** See {@link ShardStore#mayHaveExpiries}. May be called from any thread. */
+    public boolean mayHaveExpiries() {
+        return state.store.mayHaveExpiries();
+    }
+
     /**
      * Records that a child shard can be recovered without this shard's log. May be called from any thread. Idempotent.
      *

@@ -170,6 +170,15 @@ public interface ShardStore extends AutoCloseable {
      */
     List<byte[]> mapPrefixes(byte[] after, int limit);
 
+    /**
+     * Returns the first {@code limit} keys of an interval within one map, sorted across all slots. The result may
+     * include keys that no longer exist or whose slots have moved.
+     *
+     * @return null if the store has no index for this map at present, so that the caller must merge the slots
+     */
+    @Nullable
+    List<byte[]> orderedKeys(KeyInterval interval, boolean reverse, int limit);
+
     /** Returns up to {@code limit} keys with a prefix from a range of slots, ordered by slot and then by key. */
     default List<byte[]> keys(int first, int last, byte[] prefix, int limit) {
         KeyInterval interval = KeyInterval.withPrefix(prefix);
@@ -207,6 +216,9 @@ public interface ShardStore extends AutoCloseable {
 
     /** Returns up to {@code limit} keys that have expired by {@code nowMillis}. Other keys are not visited. */
     List<byte[]> collectExpired(long nowMillis, int limit);
+
+    /** Returns false if no entry has an expiry time. Does not block. */
+    boolean mayHaveExpiries();
 
     // ---- Counters. Any thread may call these methods. ----
 
@@ -255,6 +267,14 @@ public interface ShardStore extends AutoCloseable {
 
     /** Looks for memory that deleted entries have left unused, and schedules its release for {@link #maintain}. */
     void compact();
+
+    /**
+     * Decides which maps have an index for {@link #orderedKeys}, which {@link #maintain} then builds. Call this method
+     * every few seconds.
+     *
+     * @param memoryUse the used fraction of the node's memory
+     */
+    void reviewIndexes(double memoryUse);
 
     /** Frees all entries. No command may be applied afterwards. Idempotent. */
     @Override

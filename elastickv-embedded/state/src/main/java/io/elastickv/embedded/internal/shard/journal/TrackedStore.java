@@ -298,6 +298,16 @@ public final class TrackedStore implements ShardStore {
     }
 
     @Override
+    public boolean mayHaveExpiries() {
+        return store.mayHaveExpiries();
+    }
+
+    @Override
+    public @Nullable List<byte[]> orderedKeys(KeyInterval interval, boolean reverse, int limit) {
+        return store.orderedKeys(interval, reverse, limit);
+    }
+
+    @Override
     public long size() {
         return store.size();
     }
@@ -340,6 +350,11 @@ public final class TrackedStore implements ShardStore {
     @Override
     public boolean needsMaintenance() {
         return store.needsMaintenance();
+    }
+
+    @Override
+    public void reviewIndexes(double memoryUse) {
+        store.reviewIndexes(memoryUse);
     }
 
     @Override

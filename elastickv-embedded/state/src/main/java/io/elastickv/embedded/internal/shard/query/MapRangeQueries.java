@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.shard.query;
 
+import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.command.query.RangePage;
@@ -11,25 +12,28 @@ import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.SlotReader;
 import io.elastickv.embedded.internal.storage.Timed;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.TreeMap;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the queries for a key range of a map, whose keys are spread over many slots. Each slot is sorted by key, so a
- * page is built by a k-way merge of the slots.
+ * Answers the queries for a key range of a map, whose keys are spread over many slots. A page comes from the map's
+ * index if there is one, and otherwise from a k-way merge of the sorted slots.
  *
  * <p>A page is not a consistent snapshot, because writes continue while the slots are read one after another. A query
- * visits every slot that holds keys of the map, and must not run on an event loop.
+ * may visit every slot that holds keys of the map, and must not run on an event loop.
  */
 final class MapRangeQueries {
 
     private static final int MAX_SKIPPED_KEYS = 100_000;
+    private static final int KEYS_PER_READ = 32;
 
     private final AppliedState state;
     private final ShardStore store;
@@ -59,28 +63,37 @@ final class MapRangeQueries {
 
     QueryResult page(RangeQuery.MapPage query) {
         int lastSlot = Math.min(query.lastSlot(), state.owned.endOfRun(query.slot()));
-        Heads heads = new Heads(query);
-        forEachSlot(query, lastSlot, slot -> heads.offer(slot, null));
+        Candidates candidates = candidates(query, lastSlot);
         List<RangePage.Item> items = new ArrayList<>();
         long bytes = 0;
         int skipped = 0;
         byte[] lastKey = null;
-        while (!heads.isEmpty()
+        while (!candidates.isEmpty()
                 && items.size() < query.limit()
                 && bytes < query.maxBytes()
                 && skipped < MAX_SKIPPED_KEYS) {
-            Map.Entry<byte[], Integer> head = heads.poll();
-            lastKey = head.getKey();
-            RangePage.Item item = item(query, head.getValue(), lastKey);
+            lastKey = candidates.poll();
+            int slot = KeySlot.of(lastKey);
+            RangePage.Item item = slot < query.slot() || slot > lastSlot ? null : item(query, slot, lastKey);
             if (item == null) {
                 skipped++;
             } else {
                 items.add(item);
                 bytes += item.bytes();
             }
-            heads.offer(head.getValue(), lastKey);
         }
-        return new RangePage(items, heads.isEmpty() && !heads.truncated ? null : lastKey, lastSlot);
+        store.checkKept(lastSlot);
+        return new RangePage(items, candidates.isEmpty() && !candidates.isTruncated() ? null : lastKey, lastSlot);
+    }
+
+    private Candidates candidates(RangeQuery.MapPage query, int lastSlot) {
+        Indexed indexed = new Indexed(query);
+        if (!indexed.isTruncated()) {
+            return indexed;
+        }
+        Heads heads = new Heads(query);
+        forEachSlot(query, lastSlot, slot -> heads.offer(slot, null));
+        return heads;
     }
 
     /** Returns null if the key has expired or has just been deleted. */
@@ -119,13 +132,65 @@ final class MapRangeQueries {
         store.checkKept(lastSlot);
     }
 
+    /** Supplies keys in the order of the page. */
+    private interface Candidates {
+        boolean isEmpty();
+
+        byte[] poll();
+
+        /** Returns whether the range may have more keys than this object supplies. */
+        boolean isTruncated();
+    }
+
+    /** Reads the map's index, which the store may drop at any time. */
+    private final class Indexed implements Candidates {
+        private final RangeQuery.MapPage query;
+        private final Queue<byte[]> keys = new ArrayDeque<>();
+        private boolean truncated;
+
+        Indexed(RangeQuery.MapPage query) {
+            this.query = query;
+            read(range);
+        }
+
+        private void read(KeyInterval rest) {
+            List<byte[]> found = rest.isEmpty()
+                    ? List.of()
+                    : store.orderedKeys(rest, query.reverse(), Math.min(KEYS_PER_READ, query.limit() + 1));
+            if (found == null) {
+                truncated = true;
+            } else {
+                keys.addAll(found);
+            }
+        }
+
+        @Override
+        public boolean isEmpty() {
+            return keys.isEmpty();
+        }
+
+        @Override
+        public byte[] poll() {
+            byte[] key = keys.remove();
+            if (keys.isEmpty()) {
+                read(range.beyond(key, query.reverse()));
+            }
+            return key;
+        }
+
+        @Override
+        public boolean isTruncated() {
+            return truncated;
+        }
+    }
+
     /**
      * The candidates for the page's next key: one key from each slot, sorted in the order of the page.
      *
      * <p>If there are more candidate keys than the page can use, the candidate that sorts last is dropped. The page
      * must then contain only keys that sort before the dropped key. Otherwise, paging would skip the dropped key.
      */
-    private final class Heads {
+    private final class Heads implements Candidates {
         private final RangeQuery.MapPage query;
         private final TreeMap<byte[], Integer> slotsByKey;
         private KeyInterval usable;
@@ -138,14 +203,22 @@ final class MapRangeQueries {
             this.usable = range;
         }
 
-        boolean isEmpty() {
+        @Override
+        public boolean isTruncated() {
+            return truncated;
+        }
+
+        @Override
+        public boolean isEmpty() {
             return slotsByKey.isEmpty();
         }
 
-        Map.Entry<byte[], Integer> poll() {
+        @Override
+        public byte[] poll() {
             Map.Entry<byte[], Integer> first = Objects.requireNonNull(slotsByKey.pollFirstEntry());
             keyBytes -= first.getKey().length;
-            return first;
+            offer(first.getValue(), first.getKey());
+            return first.getKey();
         }
 
         /** Adds the slot's key that follows {@code previous}, or the slot's first key if {@code previous} is null. */

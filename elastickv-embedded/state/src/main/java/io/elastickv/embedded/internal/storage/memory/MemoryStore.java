@@ -37,6 +37,7 @@ public final class MemoryStore implements ShardStore {
     private final OpenCaptures captures = new OpenCaptures();
     private final ExpirySearch expirySearch = new ExpirySearch(this);
     private final RangeCounter counter = new RangeCounter(this);
+    private final MapOrders orders;
     private final StoreUpkeep upkeep = new StoreUpkeep(captures::needs);
 
     /**
@@ -72,6 +73,7 @@ public final class MemoryStore implements ShardStore {
         }
         this.layout = new StoreLayout(engine, options);
         this.slotOf = slotOf;
+        this.orders = new MapOrders(this, layout);
         this.firstSlot = firstSlot;
         this.lastSlot = lastSlot;
         this.lastChanges = new AtomicLongArray(layout.bucketOf(lastSlot) - layout.bucketOf(firstSlot) + 1);
@@ -106,6 +108,9 @@ public final class MemoryStore implements ShardStore {
     @Override
     public void endWrite(int slot) {
         Slot target = batch(slot);
+        if (failure == null) { // After a failure, nothing may prevent the release of the lock.
+            orders.endBatch(target);
+        }
         batchSlot = null;
         batchCount.setRelease(batchCount.getPlain() + 1);
         target.lock.unlockAfterWriting();
@@ -122,7 +127,9 @@ public final class MemoryStore implements ShardStore {
     public void put(int slot, byte[] key, byte[] value, long version, long expiresAtMillis) {
         Slot target = batch(slot);
         captures.beforeChange(target, key);
-        target.put(key, value, version, expiresAtMillis);
+        if (target.put(key, value, version, expiresAtMillis)) {
+            orders.added(key);
+        }
         setLastChange(slot, commandIndex);
     }
 
@@ -143,6 +150,7 @@ public final class MemoryStore implements ShardStore {
         if (old == null) {
             return ABSENT;
         }
+        orders.removed(key);
         setLastChange(slot, commandIndex);
         return old.expiresAtMillis();
     }
@@ -157,6 +165,7 @@ public final class MemoryStore implements ShardStore {
         if (!target.hasDeadEntries()) {
             upkeep.sweepLater(target);
         }
+        orders.drop(interval);
         captures.rangeDeleted(target, target.cut(interval));
         setLastChange(slot, commandIndex);
     }
@@ -167,6 +176,7 @@ public final class MemoryStore implements ShardStore {
         table = new SlotTable(firstSlot, lastSlot, logTimeMillis, new GroupCounts());
         old.forEach(firstSlot, lastSlot, upkeep::discard);
         old.groups.release();
+        orders.drop(KeyInterval.ALL);
     }
 
     @Override
@@ -232,6 +242,7 @@ public final class MemoryStore implements ShardStore {
                     "cannot split slots " + firstSlot + "-" + lastSlot + " before slot " + slot);
         }
         MemoryStore right = handOver(slot, lastSlot);
+        orders.drop(KeyInterval.ALL);
         captures.shareWith(right.captures);
         if (layout.bucketStart(slot) != slot) {
             setLastChange(slot, commandIndex);
@@ -242,6 +253,7 @@ public final class MemoryStore implements ShardStore {
 
     @Override
     public ShardStore widen(int newLast) {
+        orders.close();
         MemoryStore wider = handOver(firstSlot, newLast);
         captures.moveTo(wider.captures);
         upkeep.moveDiscardedTo(wider.upkeep);
@@ -419,6 +431,16 @@ public final class MemoryStore implements ShardStore {
         return expirySearch.collect(table, firstSlot, lastSlot, nowMillis, limit);
     }
 
+    @Override
+    public boolean mayHaveExpiries() {
+        return table.hadExpiries();
+    }
+
+    @Override
+    public @Nullable List<byte[]> orderedKeys(KeyInterval interval, boolean reverse, int limit) {
+        return orders.keys(interval, reverse, limit);
+    }
+
     // ---- Counters ----
 
     @Override
@@ -460,12 +482,17 @@ public final class MemoryStore implements ShardStore {
 
     @Override
     public boolean maintain() {
-        return failure == null && !closed && upkeep.step(() -> table);
+        return failure == null && !closed && (upkeep.step(() -> table) || orders.build());
     }
 
     @Override
     public boolean needsMaintenance() {
-        return upkeep.hasWork();
+        return upkeep.hasWork() || orders.isBuilding();
+    }
+
+    @Override
+    public void reviewIndexes(double memoryUse) {
+        orders.review(memoryUse);
     }
 
     @Override
@@ -482,6 +509,7 @@ public final class MemoryStore implements ShardStore {
         captures.failOwn("the replica was closed");
         table.forEach(firstSlot, lastSlot, upkeep::discard);
         table.groups.release();
+        orders.close();
         upkeep.freeDiscarded();
     }
 }

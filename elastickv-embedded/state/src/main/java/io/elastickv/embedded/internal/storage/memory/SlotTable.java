@@ -129,4 +129,9 @@ final class SlotTable {
         }
         return last + 1;
     }
+
+    /** Returns whether any slot has ever had an entry with an expiry time. */
+    boolean hadExpiries() {
+        return hadExpiries;
+    }
 }
