@@ -222,15 +222,26 @@ public final class NodeServices {
         context.callbacks().begin(threads);
         statistics.begin();
         PageSweeper sweeper = new PageSweeper(store, threads.readers());
-        threads.every(PageSweeper.PERIOD_MILLIS, () -> {
+        Runnable sweep = () -> {
             if (open.getAsBoolean()) {
                 sweeper.round(shards.stream()
                         .filter(host -> host.group().status().role() == Role.LEADER)
                         .map(LocalShard::stateMachine)
                         .toList());
             }
+        };
+        // A scan that has begun continues at full speed on an idle node.
+        threads.every(PageSweeper.PERIOD_MILLIS, () -> {
+            if (sweeper.isScanning()) {
+                sweep.run();
+            }
         });
-        threads.every(EXPORT_EXPIRY_MILLIS, backups::expire);
+        threads.everyUnlessIdle(PageSweeper.PERIOD_MILLIS, () -> {
+            if (!sweeper.isScanning()) {
+                sweep.run();
+            }
+        });
+        threads.everyUnlessIdle(EXPORT_EXPIRY_MILLIS, backups::expire);
         threads.every(Resolver.PERIOD_MILLIS, () -> shards.forEach(this::settle));
         threads.every(SessionExpiry.CHECK_MILLIS, () -> shards.forEach(this::checkLeases));
     }
@@ -247,7 +258,8 @@ public final class NodeServices {
     }
 
     private void settle(LocalShard host) {
-        if (host.group().status().role() == Role.LEADER) {
+        if (host.group().status().role() == Role.LEADER
+                && Resolver.hasWork(host.stateMachine().system())) {
             host.loop()
                     .executeUnlessEnded(() -> resolver.pass(
                             host.stateMachine().system(), host.group().clockMillis()));

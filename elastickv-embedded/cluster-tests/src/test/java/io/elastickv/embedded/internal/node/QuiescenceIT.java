@@ -9,6 +9,7 @@ import io.elastickv.api.ClusterView;
 import io.elastickv.api.ReplicaInfo;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -95,5 +96,29 @@ class QuiescenceIT {
         ShardHost host = nodes(cluster).get(leader).hosts().get(0);
         CompletableFuture.runAsync(host.group()::close, host.loop()).join();
         assertThat(cluster.store(follower).increment(KEY, 1)).isEqualTo(2);
+    }
+
+    @Test
+    void theCatalogOfAnIdleClusterBecomesQuiescentAndStillReplacesItsLeader() {
+        await().atMost(PATIENCE.multipliedBy(2))
+                .during(Duration.ofSeconds(3))
+                .until(() -> nodes(cluster).stream()
+                        .allMatch(
+                                node -> node.hosts().get(Catalog.GROUP).group().isQuiescent()));
+        String name = nodes(cluster)
+                .get(0)
+                .hosts()
+                .get(Catalog.GROUP)
+                .group()
+                .status()
+                .leader();
+        int old = nodes(cluster).stream().map(EmbeddedNode::name).toList().indexOf(name);
+
+        cluster.isolate(old);
+
+        ShardHost other = nodes(cluster).get((old + 1) % 3).hosts().get(Catalog.GROUP);
+        await().atMost(PATIENCE)
+                .untilAsserted(() ->
+                        assertThat(other.group().status().leader()).isNotNull().isNotEqualTo(name));
     }
 }

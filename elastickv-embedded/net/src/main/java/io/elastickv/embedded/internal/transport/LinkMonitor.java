@@ -188,18 +188,21 @@ public final class LinkMonitor {
         // Move nextWakeNanos into the future before looking for the earliest RPC deadline. The loop below can miss an
         // RPC that starts in the meantime. For such an RPC, watch() wakes this thread only if the deadline is before
         // nextWakeNanos, which would not be the case if the field still held a past time.
-        nextWakeNanos = now + pingNanos / 2;
+        nextWakeNanos = now + pingNanos;
         boolean ping = now - lastPingNanos >= pingNanos;
         if (ping) {
             lastPingNanos = now;
         }
-        long wake = now + pingNanos / 2;
+        long wake = lastPingNanos + pingNanos;
         for (Link link : links.all()) {
             long heard = link.heardNanos;
             if (late > 0 && heard > 0) {
                 // This process was paused, for example by garbage collection. Move the time of the peer's last frame
                 // forward by the length of the pause, so that the pause does not count as silence of the peer.
                 link.heardNanos = heard + late;
+            }
+            if (link.reachable && !link.self && heard >= 0 && link.heardNanos + unreachableNanos >= now) {
+                wake = Math.min(wake, link.heardNanos + unreachableNanos + 1);
             }
             link.expireCalls(now);
             wake = Math.min(wake, link.pending.earliestDeadlineNanos());

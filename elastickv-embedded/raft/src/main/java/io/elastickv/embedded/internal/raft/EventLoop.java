@@ -33,6 +33,10 @@ public final class EventLoop implements Executor, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(EventLoop.class);
     private static final long TICK_NANOS = 20_000_000L;
+
+    /** The longest wait of an event loop that has no tickers. */
+    private static final long IDLE_NANOS = 1_000_000_000L;
+
     private static final int MAX_TASKS_PER_ITERATION = 8192;
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
@@ -103,8 +107,7 @@ public final class EventLoop implements Executor, AutoCloseable {
 
     private final Starvation starvation;
 
-    /** The total time that the event loop has spent waiting for work or for the disk. */
-    private volatile long waitedNanos;
+    private final WaitClock waits;
 
     /**
      * Creates an event loop, which runs once {@link #start()} is called.
@@ -129,6 +132,7 @@ public final class EventLoop implements Executor, AutoCloseable {
         this.nowNanos = nanos.getAsLong();
         this.nextTickNanos = nowNanos;
         this.starvation = new Starvation(nowNanos, THREADS::getCurrentThreadCpuTime);
+        this.waits = new WaitClock(nanos);
         this.log = log;
         this.wallMillis = wallMillis;
         this.thread = new LoopThread(this::run, name);
@@ -258,7 +262,7 @@ public final class EventLoop implements Executor, AutoCloseable {
                 if (stopped && mailbox.isEmpty()) {
                     break;
                 }
-                park(nextAlarmNanos(nextTickNanos));
+                park(nextAlarmNanos(tickers.isEmpty() ? nowNanos + IDLE_NANOS : nextTickNanos));
             }
         } finally {
             runGuarded(surroundings::close);
@@ -324,8 +328,13 @@ public final class EventLoop implements Executor, AutoCloseable {
                 // Syncing the log to disk blocks this thread, so the sync is the last step of the iteration. This
                 // iteration's messages and results have already been sent. While this thread is blocked, the other
                 // nodes can therefore write their logs, and the callers can continue.
-                log.commitHere(starvation.isStarved(before, waitedNanos));
-                waited(before);
+                boolean starved = starvation.isStarved(before, waits.totalNanos());
+                waits.begin(before);
+                try {
+                    log.commitHere(starved);
+                } finally {
+                    waits.end();
+                }
             } else {
                 // The current thread belongs to a test or simulation, which steps the event loop by hand. The test or
                 // simulation decides when the log write completes.
@@ -353,16 +362,12 @@ public final class EventLoop implements Executor, AutoCloseable {
         if (mailbox.isEmpty() && !stopped) {
             long before = nanos.getAsLong();
             if (untilNanos - before > 0) {
+                waits.begin(before);
                 surroundings.await(untilNanos - before);
-                waited(before);
+                waits.end();
             }
         }
         parked = false;
-    }
-
-    private void waited(long sinceNanos) {
-        long before = waitedNanos; // Only the event loop writes this field.
-        waitedNanos = before + nanos.getAsLong() - sinceNanos;
     }
 
     /**
@@ -370,7 +375,7 @@ public final class EventLoop implements Executor, AutoCloseable {
      * rest of the time, the event loop was either running or waiting for a CPU. May be called from any thread.
      */
     public long waitedNanos() {
-        return waitedNanos;
+        return waits.totalNanos();
     }
 
     private void processDirty() {

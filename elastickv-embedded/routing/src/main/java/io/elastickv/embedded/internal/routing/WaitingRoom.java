@@ -96,6 +96,9 @@ final class WaitingRoom {
     void expire(long nowNanos, Supplier<String> problem) {
         List<Waiting> due = new ArrayList<>();
         synchronized (this) {
+            if (waiting.isEmpty()) {
+                return;
+            }
             waiting.removeIf(operation -> {
                 boolean late = nowNanos - operation.deadlineNanos >= 0;
                 if (late) {

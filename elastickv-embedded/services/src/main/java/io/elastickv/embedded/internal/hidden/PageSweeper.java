@@ -60,6 +60,7 @@ public final class PageSweeper {
     private final Store store;
     private final Executor readers;
     private final AtomicBoolean running = new AtomicBoolean();
+    private volatile boolean scanning;
 
     /** The progress by shard ID. Used only by the thread that has set {@link #running}. */
     private final Map<Integer, Progress> progress = new HashMap<>();
@@ -68,6 +69,11 @@ public final class PageSweeper {
     public PageSweeper(Store store, Executor readers) {
         this.store = store;
         this.readers = readers;
+    }
+
+    /** Returns whether the last round found a shard that needed a scan. */
+    public boolean isScanning() {
+        return scanning;
     }
 
     /** Starts a round on the given replicas, unless the previous round is still in progress. Does not block. */
@@ -86,6 +92,7 @@ public final class PageSweeper {
         List<ShardStateMachine> changed = led.stream()
                 .filter(shard -> progressOf(shard).cleanIndex != shard.appliedIndex())
                 .toList();
+        scanning = !changed.isEmpty();
         return changed.isEmpty()
                 ? CompletableFuture.completedFuture(true)
                 : CompletableFuture.supplyAsync(() -> scan(changed), readers).thenCompose(this::remove);

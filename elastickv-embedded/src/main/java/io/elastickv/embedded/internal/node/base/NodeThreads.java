@@ -153,8 +153,8 @@ public final class NodeThreads implements AutoCloseable {
     }
 
     /**
-     * Like {@link #every}, but runs the task at most once a second while the node is idle. Intended for tasks that
-     * iterate over all replicas.
+     * Like {@link #every}, but runs the task at most once a second while the node is idle, and every two seconds after
+     * ten idle seconds. Intended for tasks that iterate over all replicas.
      */
     public void everyUnlessIdle(long millis, Runnable task) {
         periodic.add(millis, true, guarded(task));

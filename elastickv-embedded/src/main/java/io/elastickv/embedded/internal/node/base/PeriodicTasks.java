@@ -18,11 +18,17 @@ final class PeriodicTasks {
      */
     private static final long IDLE_BEATS = 10;
 
-    private record Task(long beats, long idleBeats, Runnable body) {}
+    /** Replaces {@link #IDLE_BEATS} once the node has been idle for {@link #REST_AFTER_BEATS}. */
+    private static final long REST_BEATS = 20; // A load report must outlast the loss of the next report.
+
+    private static final long REST_AFTER_BEATS = 100;
+
+    private record Task(long beats, boolean slowerWhenIdle, Runnable body) {}
 
     private final List<Task> tasks = new CopyOnWriteArrayList<>();
     private final BooleanSupplier idle;
     private long beat;
+    private long idleBeats;
 
     /**
      * Creates an empty set of tasks. {@code idle} returns whether all shards of the node are quiescent. A quiescent
@@ -38,16 +44,17 @@ final class PeriodicTasks {
      */
     void add(long millis, boolean slowerWhenIdle, Runnable task) {
         long beats = (millis + BEAT_MILLIS - 1) / BEAT_MILLIS;
-        tasks.add(new Task(beats, slowerWhenIdle ? Math.max(beats, IDLE_BEATS) : beats, task));
+        tasks.add(new Task(beats, slowerWhenIdle, task));
     }
 
     /** Advances the timer by one tick and runs the tasks that are due. */
     void beat() {
         beat++;
-        boolean isIdle = idle.getAsBoolean();
+        idleBeats = idle.getAsBoolean() ? idleBeats + 1 : 0;
+        long leastBeats = idleBeats > REST_AFTER_BEATS ? REST_BEATS : idleBeats > 0 ? IDLE_BEATS : 1;
         for (Task task : tasks) {
             // An interrupt means that the node is closing.
-            if (beat % (isIdle ? task.idleBeats : task.beats) == 0
+            if (beat % (task.slowerWhenIdle ? Math.max(task.beats, leastBeats) : task.beats) == 0
                     && !Thread.currentThread().isInterrupted()) {
                 task.body.run();
             }

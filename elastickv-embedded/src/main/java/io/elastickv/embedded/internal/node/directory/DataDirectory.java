@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.files.WaitingFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -80,6 +81,7 @@ public abstract class DataDirectory implements AutoCloseable {
     private final DirectoryLock lock;
     private final WaitingFiles files;
     private final WaitingFiles logFiles;
+    private volatile @Nullable FileStore fileStore;
     private final String nodeId;
     private final long incarnation;
 
@@ -242,7 +244,12 @@ public abstract class DataDirectory implements AutoCloseable {
     /** Returns the free disk space in bytes, or {@link Long#MAX_VALUE} if it cannot be determined. */
     public long freeBytes() {
         try {
-            return Files.getFileStore(directory).getUsableSpace();
+            FileStore known = fileStore;
+            if (known == null) {
+                known = Files.getFileStore(directory); // This call parses the table of mounted file systems.
+                fileStore = known;
+            }
+            return known.getUsableSpace();
         } catch (IOException e) {
             return Long.MAX_VALUE;
         }

@@ -178,13 +178,16 @@ public final class CatalogFollower implements CatalogMirror.Listener {
             return;
         }
         CatalogShard shard = state.group(host.group().groupId());
-        if (shard == null || shard.id() == Catalog.GROUP) {
+        if (shard == null) {
             return;
         }
-        host.prefer(shard.preferredLeader());
         if (ClusterFeature.QUIESCENCE.isIn(state.settings().version())) {
             host.loop().executeUnlessEnded(host.group()::allowQuiescence);
         }
+        if (shard.id() == Catalog.GROUP) {
+            return;
+        }
+        host.prefer(shard.preferredLeader());
         List<Bytes> relieved = shard.relieved().stream().map(RelievedKey::key).toList();
         host.loop().executeUnlessEnded(() -> host.endpoint().relieve(relieved));
     }

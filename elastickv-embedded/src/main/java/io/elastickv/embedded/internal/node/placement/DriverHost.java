@@ -15,14 +15,17 @@ import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogException;
+import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.driver.DryRun;
 import io.elastickv.embedded.internal.placement.driver.Observations;
+import io.elastickv.embedded.internal.placement.driver.ObservedNode;
 import io.elastickv.embedded.internal.placement.driver.PlacementDriver;
 import io.elastickv.embedded.internal.placement.driver.PlacementRequest;
 import io.elastickv.embedded.internal.placement.driver.RefusedException;
 import io.elastickv.embedded.internal.placement.driver.ScalingRunner;
 import io.elastickv.embedded.internal.placement.plan.model.AutomationSwitches;
+import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.placement.plan.model.Plan;
 import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.transport.PeerAddress;
@@ -55,6 +58,9 @@ final class DriverHost implements AutoCloseable {
      */
     private static final long BUSY_PASS_MILLIS = 50;
 
+    /** How often a paused driver checks whether the cluster is still idle. */
+    private static final long PAUSED_PASS_MILLIS = 1_000;
+
     /** The pause between attempts to commit the version of a new cluster, for which the founders are waiting. */
     private static final long FOUNDING_PASS_MILLIS = 10;
 
@@ -72,7 +78,9 @@ final class DriverHost implements AutoCloseable {
     private final ScheduledExecutorService thread;
     private final @Nullable ScalingRunner scaling;
     private final Observations observations;
+    private final PlanningPause pause = new PlanningPause();
     private boolean leading;
+    private boolean paused;
     private long scaledMillis;
 
     /**
@@ -138,10 +146,40 @@ final class DriverHost implements AutoCloseable {
         try {
             runPass(drives);
         } finally {
-            scheduleAfter(
-                    drives && leading && driver.isBusy(clock.getAsLong()) ? BUSY_PASS_MILLIS : PASS_MILLIS,
-                    this::runAndReschedule);
+            scheduleAfter(nextPassMillis(), this::runAndReschedule);
         }
+    }
+
+    private long nextPassMillis() {
+        if (!drives || !leading) {
+            return PASS_MILLIS;
+        }
+        return driver.isBusy(clock.getAsLong()) ? BUSY_PASS_MILLIS : paused ? PAUSED_PASS_MILLIS : PASS_MILLIS;
+    }
+
+    /** Returns the planner's input in a comparable form, or null unless the cluster is healthy and has no load. */
+    private @Nullable Object idleSituation() {
+        CatalogState state = driver.state();
+        ShardHost catalog = hosts.get(Catalog.GROUP);
+        if (catalog == null
+                || scaling != null
+                || state.revision() == 0
+                || !state.running().isEmpty()
+                || !reports.areIdle()) {
+            return null;
+        }
+        List<Object> situation = new ArrayList<>();
+        Map<String, ObservedNode> nodes = observations.nodes();
+        for (CatalogNode node : state.nodes().values()) {
+            ObservedNode seen = nodes.get(node.name());
+            if (node.lifecycle() != NodeState.Lifecycle.ACTIVE || seen == null || !seen.up() || seen.freeBytes() == 0) {
+                return null;
+            }
+            situation.add(seen.sinceMillis());
+        }
+        situation.add(catalog.group().status().appliedIndex());
+        situation.add(observations.members());
+        return situation;
     }
 
     private boolean leads() {
@@ -168,7 +206,9 @@ final class DriverHost implements AutoCloseable {
             }
             driver.raiseVersion(clock.getAsLong());
             publish();
-            if (plans && driver.isDue(clock.getAsLong())) {
+            boolean due = plans && driver.isDue(clock.getAsLong());
+            paused = due && pause.skips(idleSituation(), clock.getAsLong());
+            if (due && !paused) {
                 driver.runIteration(clock);
                 publish();
                 scale();
@@ -256,6 +296,9 @@ final class DriverHost implements AutoCloseable {
 
     private Answer decide(AdminProtocol.Request request) throws RefusedException, CatalogException {
         long operation = driver.request(decode(request), clock.getAsLong());
+        if (paused) {
+            scheduleAfter(0, () -> runPass(drives));
+        }
         publish();
         byte[] body = switch (request.kind()) {
             case JOIN -> driver.state().since(CatalogState.EMPTY).encode();

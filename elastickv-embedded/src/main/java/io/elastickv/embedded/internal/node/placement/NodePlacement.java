@@ -166,7 +166,7 @@ public final class NodePlacement implements AutoCloseable {
 
     /** Schedules the periodic tasks on the node's control thread. */
     public void begin(NodeThreads threads) {
-        threads.every(REPORT_MILLIS, reports::report);
+        threads.everyUnlessIdle(REPORT_MILLIS, reports::report);
         threads.everyUnlessIdle(NEW_REPLICAS_MILLIS, () -> reports.reportIfNew(shards.keySet()));
         threads.every(SAVE_MILLIS, this::save);
         threads.everyUnlessIdle(

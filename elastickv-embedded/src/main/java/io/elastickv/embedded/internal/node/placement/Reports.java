@@ -185,4 +185,9 @@ final class Reports {
         Boolean reported = loadTable.caughtUp(node, shard, wallMillis.getAsLong());
         return reported == null ? voter : reported;
     }
+
+    /** Returns whether no node has reported a noticeable load. */
+    boolean areIdle() {
+        return loadTable.isIdle(wallMillis.getAsLong());
+    }
 }

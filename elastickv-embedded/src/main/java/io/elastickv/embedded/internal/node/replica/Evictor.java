@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.raft.core.model.Role;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -92,10 +93,14 @@ public final class Evictor {
         if (nanos.getAsLong() - pauseUntilNanos < 0) {
             return;
         }
-        List<LocalShard> led = shards.stream()
-                .map(LocalShard.class::cast)
-                .filter(host -> host.group().status().role() == Role.LEADER && !evicting.contains(host))
-                .toList();
+        List<LocalShard> led = new ArrayList<>();
+        for (LocalShard host : shards) {
+            if (host.stateMachine().mayHaveExpiries()
+                    && host.group().status().role() == Role.LEADER
+                    && !evicting.contains(host)) {
+                led.add(host);
+            }
+        }
         if (led.isEmpty() || !scanning.compareAndSet(false, true)) {
             return;
         }

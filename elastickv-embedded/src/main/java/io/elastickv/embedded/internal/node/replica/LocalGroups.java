@@ -70,10 +70,11 @@ public final class LocalGroups {
     public boolean areQuiescent() {
         boolean any = false;
         for (ShardHost host : hosts.values()) {
-            if (host.group().isQuiescent()) {
+            if (host.group().groupId() != Catalog.GROUP) {
+                if (!host.group().isQuiescent()) {
+                    return false;
+                }
                 any = true;
-            } else if (host.group().groupId() != Catalog.GROUP) {
-                return false;
             }
         }
         return any;

@@ -55,7 +55,7 @@ public final class SessionKeeper {
 
     /** Schedules the periodic check. */
     public void begin(NodeThreads threads) {
-        threads.every(POLL_MILLIS, this::poll);
+        threads.everyUnlessIdle(POLL_MILLIS, this::poll);
     }
 
     /**

@@ -26,6 +26,7 @@ class PeriodicTasksTest {
         tasks.add(5_000, true, () -> runs[2]++);
         idle = true;
         assertThat(runsInTenSeconds()).containsExactly(100, 10, 2);
+        assertThat(runsInTenSeconds()).containsExactly(100, 5, 2);
         idle = false;
         assertThat(runsInTenSeconds()).containsExactly(100, 50, 2);
     }

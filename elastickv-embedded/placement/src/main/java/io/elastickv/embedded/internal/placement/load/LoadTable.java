@@ -279,4 +279,17 @@ public final class LoadTable {
             return table;
         });
     }
+
+    /** Returns whether every replica handles less than one operation per second. */
+    public synchronized boolean isIdle(long nowMillis) {
+        removeExpired(nowMillis);
+        for (Received heard : byNode.values()) {
+            for (LoadReport.Replica replica : heard.report.replicas()) {
+                if (replica.reading().readsPerSecond() + replica.reading().writesPerSecond() >= 1) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
 }

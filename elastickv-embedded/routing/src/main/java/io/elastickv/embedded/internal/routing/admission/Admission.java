@@ -164,6 +164,9 @@ public final class Admission {
     public void expire(long nowNanos) {
         List<Waiting> expired = new ArrayList<>();
         synchronized (this) {
+            if (waiting.isEmpty() && waitingLarge.isEmpty()) {
+                return;
+            }
             for (Queue<Waiting> queue : List.of(waiting, waitingLarge)) {
                 queue.removeIf(queued -> nowNanos - queued.operation.deadlineNanos >= 0 && expired.add(queued));
             }

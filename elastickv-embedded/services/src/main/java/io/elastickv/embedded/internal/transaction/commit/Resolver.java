@@ -49,6 +49,11 @@ public final class Resolver {
         this.store = store.direct().withTimeout(TwoPhaseCommit.CLEANUP_TIMEOUT);
     }
 
+    /** Returns whether {@link #pass} has anything to check. May be called from any thread. */
+    public static boolean hasWork(ServiceState shard) {
+        return !shard.intents.transactions.isEmpty() || shard.decisions.hasUnfinished();
+    }
+
     /**
      * Begins to resolve the abandoned transactions of a shard that this node leads. Must be called on the shard's apply
      * thread.

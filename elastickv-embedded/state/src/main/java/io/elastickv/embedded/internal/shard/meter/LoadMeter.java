@@ -67,6 +67,7 @@ public final class LoadMeter {
     private long[] lastReads;
     private long[] lastWrites;
     private long lastApplyNanos;
+    private long lastChanges = -1;
     private double[] reads;
     private double[] writes;
     private double steadyReads;
@@ -75,11 +76,6 @@ public final class LoadMeter {
     private double writeBytes;
     private double applying;
     private MeterReading reading = MeterReading.NONE;
-
-    /** The counts of the slots that this meter no longer covers. */
-    private long formerReads;
-
-    private long formerWrites;
 
     /** Creates a meter for the given range of slots. */
     public LoadMeter(int firstSlot, int lastSlot) {
@@ -185,6 +181,15 @@ public final class LoadMeter {
             return reading;
         }
         SlotCounters present = counters;
+        long changes = present.changes();
+        if (changes == lastChanges && hot == null && reading.readsPerSecond() + reading.writesPerSecond() == 0) {
+            // No slot has any load, so an idle shard need not visit its thousands of counters.
+            averageTotals((nowNanos - rolledNanos) / 1e9, 0, 0, 0, 0, 0);
+            rolledNanos = nowNanos;
+            reading = read(0, 0, new int[0], new double[0], new double[0], List.of());
+            return reading;
+        }
+        lastChanges = changes;
         long[] readSums = new long[present.size + 1];
         long[] writeSums = new long[present.size + 1];
         present.sumReads(readSums);
@@ -203,7 +208,6 @@ public final class LoadMeter {
 
     private void average(double seconds, SlotCounters present, long[] readSums, long[] writeSums, long applySum) {
         double fast = 1 - Math.exp(-seconds / FAST_SECONDS);
-        double steady = 1 - Math.exp(-seconds / STEADY_SECONDS);
         int size = present.size;
         double[] inWindow = new double[size];
         double readTotal = 0;
@@ -217,11 +221,13 @@ public final class LoadMeter {
             readTotal += readRate;
             writeTotal += writeRate;
         }
-        steadyReads = toward(steadyReads, readTotal, steady);
-        steadyWrites = toward(steadyWrites, writeTotal, steady);
-        readBytes = toward(readBytes, (readSums[size] - lastReads[size]) / seconds, fast);
-        writeBytes = toward(writeBytes, (writeSums[size] - lastWrites[size]) / seconds, fast);
-        applying = toward(applying, (applySum - lastApplyNanos) / seconds, fast);
+        averageTotals(
+                seconds,
+                readTotal,
+                writeTotal,
+                readSums[size] - lastReads[size],
+                writeSums[size] - lastWrites[size],
+                applySum - lastApplyNanos);
         HotSlots watched = hot;
         List<MeterReading.Key> keys = watched == null ? List.of() : watched.keys();
         double total = leading ? readTotal + writeTotal : readTotal;
@@ -241,6 +247,17 @@ public final class LoadMeter {
                 && (watched == null || !watched.watches(slot));
         MeterReading all = read(present.first, keys);
         reading = keysUnknown ? all.withoutSlots() : all;
+    }
+
+    private void averageTotals(
+            double seconds, double readRate, double writeRate, long bytesRead, long bytesWritten, long nanosApplied) {
+        double fast = 1 - Math.exp(-seconds / FAST_SECONDS);
+        double steady = 1 - Math.exp(-seconds / STEADY_SECONDS);
+        steadyReads = toward(steadyReads, readRate, steady);
+        steadyWrites = toward(steadyWrites, writeRate, steady);
+        readBytes = toward(readBytes, bytesRead / seconds, fast);
+        writeBytes = toward(writeBytes, bytesWritten / seconds, fast);
+        applying = toward(applying, nanosApplied / seconds, fast);
     }
 
     private static double toward(double mean, double value, double weight) {
@@ -268,6 +285,16 @@ public final class LoadMeter {
                 slotWrites[at++] = writes[i];
             }
         }
+        return read(readTotal, writeTotal, slots, slotReads, slotWrites, keys);
+    }
+
+    private MeterReading read(
+            double readTotal,
+            double writeTotal,
+            int[] slots,
+            double[] slotReads,
+            double[] slotWrites,
+            List<MeterReading.Key> keys) {
         return new MeterReading(
                 readTotal,
                 writeTotal,
@@ -330,11 +357,7 @@ public final class LoadMeter {
                 reading.hotKeys().stream()
                         .filter(key -> key.slot() >= firstSlot && key.slot() <= lastSlot)
                         .toList());
-        long readsBefore = totalReads();
-        long writesBefore = totalWrites();
         counters = present.covering(firstSlot, size, true);
-        formerReads = readsBefore - counters.totalReads();
-        formerWrites = writesBefore - counters.totalWrites();
     }
 
     /**
@@ -360,13 +383,13 @@ public final class LoadMeter {
     }
 
     /** Returns a count of the reads, which does not decrease when slots move to another shard. */
-    public synchronized long totalReads() {
-        return formerReads + counters.totalReads();
+    public long totalReads() {
+        return counters.totalReads();
     }
 
     /** Returns a count of the writes, which does not decrease when slots move to another shard. */
-    public synchronized long totalWrites() {
-        return formerWrites + counters.totalWrites();
+    public long totalWrites() {
+        return counters.totalWrites();
     }
 
     /** Returns the reading of the last completed measurement interval. */

@@ -25,8 +25,11 @@ final class SlotCounters {
     private static final int STRIPES =
             Integer.highestOneBit(Math.min(8, Math.max(2, Runtime.getRuntime().availableProcessors())));
 
-    /** The number of unused array elements (one cache line) between the per-slot counters and the counter of bytes. */
-    private static final int GAP = 8;
+    /** The offset of the byte counter from the end of the per-slot counters, which leaves one cache line unused. */
+    private static final int BYTES = 8;
+
+    /** The offset of the counter for all slots together. */
+    private static final int TOTAL = BYTES + 1;
 
     private static final VarHandle COUNT = MethodHandles.arrayElementVarHandle(long[].class);
 
@@ -39,8 +42,8 @@ final class SlotCounters {
     SlotCounters(int first, int size) {
         this.first = first;
         this.size = size;
-        this.ownReads = new long[size + GAP + 1];
-        this.ownWrites = new long[size + GAP + 1];
+        this.ownReads = new long[size + TOTAL + 1];
+        this.ownWrites = new long[size + TOTAL + 1];
     }
 
     /** Counts reads on the apply thread. */
@@ -49,7 +52,8 @@ final class SlotCounters {
         // If the slot is outside this object's range, it has just moved to another shard. Do not count the read.
         if (at >= 0 && at < size) {
             add(ownReads, at, count);
-            add(ownReads, size + GAP, bytes);
+            add(ownReads, size + TOTAL, count);
+            add(ownReads, size + BYTES, bytes);
         }
     }
 
@@ -58,12 +62,13 @@ final class SlotCounters {
         int at = slot - first;
         if (at >= 0 && at < size) {
             add(ownWrites, at, count);
+            add(ownWrites, size + TOTAL, count);
         }
     }
 
     /** Counts written bytes on the apply thread. */
     void ownWriteBytes(long bytes) {
-        add(ownWrites, size + GAP, bytes);
+        add(ownWrites, size + BYTES, bytes);
     }
 
     /** Adds to a counter that has a single writer. Other threads soon see the new value, and never see a torn value. */
@@ -83,11 +88,12 @@ final class SlotCounters {
             counts = makeStripe(stripe);
         }
         COUNT.getAndAdd(counts, at, (long) count);
-        COUNT.getAndAdd(counts, size + GAP, bytes);
+        COUNT.getAndAdd(counts, size + TOTAL, (long) count);
+        COUNT.getAndAdd(counts, size + BYTES, bytes);
     }
 
     private long[] makeStripe(int stripe) {
-        long[] made = new long[size + GAP + 1];
+        long[] made = new long[size + TOTAL + 1];
         long[] before = otherReads.compareAndExchange(stripe, null, made);
         return before == null ? made : before;
     }
@@ -108,7 +114,7 @@ final class SlotCounters {
         sum(ownWrites, sums);
     }
 
-    /** Returns the number of reads in all slots. */
+    /** Returns the number of reads, including those of slots that are no longer covered. */
     long totalReads() {
         long total = total(ownReads);
         for (int i = 0; i < STRIPES; i++) {
@@ -118,24 +124,25 @@ final class SlotCounters {
         return total;
     }
 
-    /** Returns the number of writes in all slots. */
+    /** Returns the number of writes, including those of slots that are no longer covered. */
     long totalWrites() {
         return total(ownWrites);
     }
 
+    /** Returns a number that grows whenever anything is counted. */
+    long changes() {
+        return totalReads() + totalWrites() + (long) COUNT.getOpaque(ownWrites, size + BYTES);
+    }
+
     private long total(long[] counts) {
-        long total = 0;
-        for (int i = 0; i < size; i++) {
-            total += (long) COUNT.getOpaque(counts, i);
-        }
-        return total;
+        return (long) COUNT.getOpaque(counts, size + TOTAL);
     }
 
     private void sum(long[] counts, long[] sums) {
         for (int i = 0; i < size; i++) {
             sums[i] += (long) COUNT.getOpaque(counts, i);
         }
-        sums[size] += (long) COUNT.getOpaque(counts, size + GAP);
+        sums[size] += (long) COUNT.getOpaque(counts, size + BYTES);
     }
 
     /**
@@ -145,29 +152,30 @@ final class SlotCounters {
      * <p>Copying takes about a microsecond. If another thread counts a read during that time, the copy may miss that
      * read.
      *
-     * @param withBytes whether to copy the byte counts too, which are not tracked per slot
+     * @param withTotals whether to copy the byte counts and the totals too, which are not tracked per slot
      */
-    SlotCounters covering(int otherFirst, int otherSize, boolean withBytes) {
+    SlotCounters covering(int otherFirst, int otherSize, boolean withTotals) {
         SlotCounters other = new SlotCounters(otherFirst, otherSize);
-        copy(ownReads, other, other.ownReads, withBytes);
-        copy(ownWrites, other, other.ownWrites, withBytes);
+        copy(ownReads, other, other.ownReads, withTotals);
+        copy(ownWrites, other, other.ownWrites, withTotals);
         for (int i = 0; i < STRIPES; i++) {
             long[] counts = otherReads.getAcquire(i);
             if (counts != null) {
-                copy(counts, other, other.makeStripe(i), withBytes);
+                copy(counts, other, other.makeStripe(i), withTotals);
             }
         }
         return other;
     }
 
-    private void copy(long[] counts, SlotCounters other, long[] theirs, boolean withBytes) {
+    private void copy(long[] counts, SlotCounters other, long[] theirs, boolean withTotals) {
         int begin = Math.max(first, other.first);
         int end = Math.min(first + size, other.first + other.size);
         if (begin < end) {
             System.arraycopy(counts, begin - first, theirs, begin - other.first, end - begin);
         }
-        if (withBytes) {
-            theirs[other.size + GAP] = counts[size + GAP];
+        if (withTotals) {
+            theirs[other.size + BYTES] = counts[size + BYTES];
+            theirs[other.size + TOTAL] = counts[size + TOTAL];
         }
     }
 }

@@ -22,12 +22,15 @@ public final class Decisions {
     private final SystemEntries entries;
     private final Map<TransactionId, Unfinished> commits = new LinkedHashMap<>();
 
+    private volatile boolean hasUnfinished;
+
     public Decisions(SystemEntries entries) {
         this.entries = entries;
         for (byte[] key : entries.keys(ReservedKeys.COMMIT)) {
             CommitRecord commit = entries.get(key, CommitRecord::read);
             commits.put(commit.id(), new Unfinished(commit, Liveness.ofCommit(commit.millis())));
         }
+        hasUnfinished = !commits.isEmpty();
     }
 
     private static byte[] keyOf(byte kind, TransactionId id) {
@@ -59,10 +62,12 @@ public final class Decisions {
         CommitRecord commit = new CommitRecord(id, slots, entries.now());
         entries.put(keyOf(ReservedKeys.COMMIT, id), commit, 0);
         commits.put(id, new Unfinished(commit, Liveness.ofCommit(commit.millis())));
+        hasUnfinished = true;
     }
 
     public void forget(TransactionId id) {
         if (commits.remove(id) != null) {
+            hasUnfinished = !commits.isEmpty();
             entries.remove(keyOf(ReservedKeys.COMMIT, id));
         }
     }
@@ -78,5 +83,10 @@ public final class Decisions {
     /** Returns a view of the transactions that have a commit record. */
     public Collection<Unfinished> unfinished() {
         return commits.values();
+    }
+
+    /** Returns whether {@link #unfinished} has any element. May be called from any thread. */
+    public boolean hasUnfinished() {
+        return hasUnfinished;
     }
 }

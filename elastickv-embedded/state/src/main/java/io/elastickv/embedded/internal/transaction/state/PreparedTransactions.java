@@ -45,6 +45,7 @@ public final class PreparedTransactions {
     private final int firstSlot;
     private final Map<TransactionId, Prepared> byId = new LinkedHashMap<>();
     private Supplier<Set<TransactionId>> blocking = Set::of;
+    private volatile boolean empty = true;
 
     /** @param firstSlot the shard's lowest slot */
     PreparedTransactions(int firstSlot) {
@@ -72,6 +73,7 @@ public final class PreparedTransactions {
 
     void add(Intent intent) {
         Prepared prepared = byId.computeIfAbsent(intent.id(), id -> new Prepared(id, intent.millis(), firstSlot));
+        empty = false;
         prepared.slots.set(intent.slot() - firstSlot);
         prepared.liveness.preparedAt(intent.millis());
     }
@@ -82,6 +84,7 @@ public final class PreparedTransactions {
             prepared.slots.clear(intent.slot() - firstSlot);
             if (prepared.slots.isEmpty()) {
                 byId.remove(intent.id());
+                empty = byId.isEmpty();
             }
         }
     }
@@ -97,5 +100,10 @@ public final class PreparedTransactions {
     /** Returns a view of the transactions, in the order in which this replica learned of them. */
     public Collection<Prepared> all() {
         return byId.values();
+    }
+
+    /** Returns whether no transaction is prepared. May be called from any thread. */
+    public boolean isEmpty() {
+        return empty;
     }
 }

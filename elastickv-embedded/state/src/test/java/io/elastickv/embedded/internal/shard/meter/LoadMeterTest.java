@@ -338,4 +338,18 @@ final class LoadMeterTest {
         write(250, 20);
         assertThat(second(meter, true).writesPerSecond()).isCloseTo(30, within(0.1));
     }
+
+    @Test
+    void anIdleMeterKeepsFadingAndNoticesTheNextRequest() {
+        meter.roll(now, true);
+        write(120, 1_000);
+        double steady = second(meter, true).steadyWritesPerSecond();
+        for (int i = 0; i < 90; i++) {
+            second(meter, true);
+        }
+        assertThat(meter.lastReading().steadyWritesPerSecond()).isCloseTo(steady * Math.exp(-3), within(1e-6));
+
+        read(130, 100);
+        assertThat(second(meter, true).readsPerSecond()).isCloseTo(100 * 0.2835, within(0.1));
+    }
 }
