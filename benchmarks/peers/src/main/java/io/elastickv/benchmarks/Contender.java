@@ -13,4 +13,14 @@ interface Contender {
 
     /** Reads a key that was written earlier. */
     CompletableFuture<byte[]> get(int node, byte[] key);
+
+    /** Like {@link #put}, but uses the store's blocking API. */
+    default void putAndWait(int node, byte[] key, byte[] value) {
+        put(node, key, value).join();
+    }
+
+    /** Like {@link #get}, but uses the store's blocking API. */
+    default byte[] getAndWait(int node, byte[] key) {
+        return get(node, key).join();
+    }
 }

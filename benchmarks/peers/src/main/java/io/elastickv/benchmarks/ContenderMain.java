@@ -1,7 +1,9 @@
 package io.elastickv.benchmarks;
 
 import io.elastickv.benchmarks.measure.ClosedLoop;
+import io.elastickv.benchmarks.measure.Load;
 import io.elastickv.benchmarks.measure.ProcessUsage;
+import io.elastickv.benchmarks.measure.ThreadLoad;
 import io.elastickv.benchmarks.measure.Workload;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,7 +27,7 @@ final class ContenderMain {
 
     private static final int KEYS = 100_000;
     private static final int VALUE_BYTES = 100;
-    private static final List<Integer> OUTSTANDING = List.of(256, 64);
+    private static final int RISE_SECONDS = 3;
 
     private final Contender store;
     private final byte[][] keys = new byte[KEYS][];
@@ -50,7 +52,7 @@ final class ContenderMain {
         Path directory = Path.of(args[1]);
         ContenderMain main = new ContenderMain(
                 switch (PeersMain.Store.valueOf(args[0])) {
-                    case ELASTICKV -> ElastickvContender.builtIn(directory);
+                    case ELASTICKV, RELEASE -> ElastickvContender.builtIn(directory);
                     case JGROUPS_RAFT -> ElastickvContender.onJGroupsRaft(directory);
                     case RHEAKV -> new RheaKvContender(BenchmarkCluster.freePorts(), directory);
                     case HAZELCAST -> new HazelcastContender(BenchmarkCluster.freePorts());
@@ -58,8 +60,13 @@ final class ContenderMain {
         int warmup = Integer.parseInt(args[2]);
         int seconds = Integer.parseInt(args[3]);
         main.fill();
-        main.measure("put", main::put, warmup, seconds);
-        main.measure("get", main::get, warmup / 5, seconds);
+        main.measure("1 put", new ThreadLoad(1, thread -> main.putAndWait()), warmup / 2, seconds);
+        main.measure("64 puts after 1", inFlight(64, main::put), RISE_SECONDS, seconds);
+        main.measure("64 puts", inFlight(64, main::put), warmup / 2, seconds);
+        main.measure("256 puts", inFlight(256, main::put), 1, seconds);
+        main.measure("1 get", new ThreadLoad(1, thread -> main.getAndWait()), warmup / 5, seconds);
+        main.measure("64 gets", inFlight(64, main::get), warmup / 5, seconds);
+        main.measure("256 gets", inFlight(256, main::get), 1, seconds);
         Files.write(directory.resolve(RESULTS), main.results);
         Runtime.getRuntime().halt(0);
     }
@@ -73,11 +80,21 @@ final class ContenderMain {
     }
 
     private CompletableFuture<?> get() {
-        return store.get(pick(3), keys[pick(KEYS)]).thenAccept(found -> {
-            if (!Arrays.equals(found, value)) {
-                throw new IllegalStateException("a get did not return what was put");
-            }
-        });
+        return store.get(pick(3), keys[pick(KEYS)]).thenAccept(this::check);
+    }
+
+    private void putAndWait() {
+        store.putAndWait(pick(3), keys[pick(KEYS)], value.clone());
+    }
+
+    private void getAndWait() {
+        check(store.getAndWait(pick(3), keys[pick(KEYS)]));
+    }
+
+    private void check(byte[] found) {
+        if (!Arrays.equals(found, value)) {
+            throw new IllegalStateException("a get did not return what was put");
+        }
     }
 
     private void fill() throws InterruptedException {
@@ -86,28 +103,28 @@ final class ContenderMain {
         end(loop);
     }
 
-    private void measure(String name, Supplier<CompletableFuture<?>> operation, int warmup, int seconds)
-            throws InterruptedException {
-        int wait = warmup;
-        for (int outstanding : OUTSTANDING) {
-            ClosedLoop loop = new ClosedLoop(index -> operation.get(), outstanding, Long.MAX_VALUE);
-            TimeUnit.SECONDS.sleep(wait);
-            wait = 1;
-            long before = loop.succeeded();
-            long cpuBefore = ProcessUsage.cpuNanos();
-            long began = System.nanoTime();
-            TimeUnit.SECONDS.sleep(seconds);
-            double count = (double) (loop.succeeded() - before);
-            double rate = count * 1e9 / (System.nanoTime() - began);
-            double cpuMicros = (ProcessUsage.cpuNanos() - cpuBefore) / 1e3 / count;
-            results.add(name + ", " + outstanding + " outstanding\t" + rate + "\t" + cpuMicros);
-            end(loop);
-        }
+    private static Load inFlight(int count, Supplier<CompletableFuture<?>> operation) {
+        return new ClosedLoop(index -> operation.get(), count, Long.MAX_VALUE);
     }
 
-    private static void end(ClosedLoop loop) throws InterruptedException {
-        if (loop.stopAndCountFailed() > 0) {
-            throw new IllegalStateException("operations failed: " + loop.failures());
+    private void measure(String name, Load load, int warmup, int seconds) throws InterruptedException {
+        TimeUnit.SECONDS.sleep(warmup);
+        long before = load.succeeded();
+        long cpuBefore = ProcessUsage.cpuNanos();
+        long began = System.nanoTime();
+        TimeUnit.SECONDS.sleep(seconds);
+        double count = (double) (load.succeeded() - before);
+        double rate = count * 1e9 / (System.nanoTime() - began);
+        double cpuMicros = (ProcessUsage.cpuNanos() - cpuBefore) / 1e3 / count;
+        results.add(name + "\t" + rate + "\t" + cpuMicros);
+        end(load);
+    }
+
+    private static void end(Load load) throws InterruptedException {
+        long failed = load.stopAndCountFailed();
+        if (failed > 0) {
+            throw new IllegalStateException(
+                    "operations failed: " + (load instanceof ClosedLoop loop ? loop.failures() : failed));
         }
     }
 }

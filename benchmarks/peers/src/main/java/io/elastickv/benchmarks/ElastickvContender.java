@@ -44,4 +44,19 @@ final class ElastickvContender implements Contender {
                 .get(Bytes.copyOf(key))
                 .thenApply(found -> found.orElseThrow().value().toByteArray());
     }
+
+    @Override
+    public void putAndWait(int node, byte[] key, byte[] value) {
+        stores.get(node).blocking().put(Bytes.copyOf(key), Bytes.copyOf(value));
+    }
+
+    @Override
+    public byte[] getAndWait(int node, byte[] key) {
+        return stores.get(node)
+                .blocking()
+                .get(Bytes.copyOf(key))
+                .orElseThrow()
+                .value()
+                .toByteArray();
+    }
 }

@@ -8,6 +8,7 @@ import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.map.IMap;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /** Hazelcast's IMap with two synchronous backups. This configuration is neither linearizable nor durable. */
@@ -55,5 +56,15 @@ final class HazelcastContender implements Contender {
     @Override
     public CompletableFuture<byte[]> get(int node, byte[] key) {
         return maps.get(node).getAsync(key).toCompletableFuture();
+    }
+
+    @Override
+    public void putAndWait(int node, byte[] key, byte[] value) {
+        maps.get(node).set(key, value);
+    }
+
+    @Override
+    public byte[] getAndWait(int node, byte[] key) {
+        return Objects.requireNonNull(maps.get(node).get(key));
     }
 }

@@ -10,8 +10,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Compares Elastickv with other embeddable stores. The stores are measured alternately, each time in a new JVM. */
@@ -19,17 +21,24 @@ import picocli.CommandLine.Option;
         name = "elastickv-peers",
         mixinStandardHelpOptions = true,
         showDefaultValues = true,
-        subcommands = IndexCommand.class,
+        subcommands = {IndexCommand.class, FootprintCommand.class},
         description = "Compares Elastickv with other embeddable stores, using puts and gets of 100 bytes "
                 + "through a random one of three nodes.")
 public final class PeersMain implements Callable<Integer> {
 
     enum Store {
-        ELASTICKV,
-        /** Elastickv on the jgroups-raft engine. */
-        JGROUPS_RAFT,
-        RHEAKV,
-        HAZELCAST
+        ELASTICKV("Elastickv"),
+        /** The build of Elastickv that {@code --release} names. */
+        RELEASE("Earlier release"),
+        JGROUPS_RAFT("jgroups-raft engine"),
+        RHEAKV("RheaKV"),
+        HAZELCAST("Hazelcast");
+
+        final String title;
+
+        Store(String title) {
+            this.title = title;
+        }
     }
 
     private static final List<String> JVM_OPTIONS = List.of(
@@ -56,12 +65,18 @@ public final class PeersMain implements Callable<Integer> {
             names = "--stores",
             split = ",",
             description = "The stores to measure. The first store is compared with the others.")
-    private List<Store> stores = List.of(Store.values());
+    private List<Store> stores = List.of(Store.ELASTICKV, Store.JGROUPS_RAFT, Store.RHEAKV, Store.HAZELCAST);
+
+    @Mixin
+    private ReleaseOption release = new ReleaseOption();
+
+    @Option(names = "--plot", description = "An SVG file for a chart of the results.")
+    private @Nullable Path plot;
 
     @Option(names = "--rounds", description = "How often each store is measured.")
     private int rounds = 3;
 
-    @Option(names = "--warmup", description = "The warm-up seconds for puts. Gets warm up for a fifth of this time.")
+    @Option(names = "--warmup", description = "The warm-up seconds for puts. Gets warm up for 40 %% of this time.")
     private int warmup = 40;
 
     @Option(names = "--seconds", description = "How long each measurement lasts.")
@@ -88,6 +103,10 @@ public final class PeersMain implements Callable<Integer> {
             System.err.println("--rounds and --seconds must be positive, --warmup not negative");
             return 2;
         }
+        if (stores.contains(Store.RELEASE) != release.isGiven()) {
+            System.err.println("the store 'release' and the option --release must be given together");
+            return 2;
+        }
         for (int round = 1; round <= rounds; round++) {
             for (Store store : stores) {
                 System.err.println("round " + round + ": " + store);
@@ -108,6 +127,12 @@ public final class PeersMain implements Callable<Integer> {
                     first / figures.perSecond().median(),
                     figures.cpuMicros().median()));
         });
+        if (plot != null) {
+            PeersChart chart = new PeersChart();
+            byLoad.forEach((load, byStore) -> byStore.forEach((store, figures) ->
+                    chart.add(load, store, figures.perSecond().median())));
+            Files.writeString(plot, chart.toSvg());
+        }
         return 0;
     }
 
@@ -118,7 +143,7 @@ public final class PeersMain implements Callable<Integer> {
             command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
             command.addAll(JVM_OPTIONS);
             command.add("-Duser.home=" + directory); // RheaKV writes logs to the home directory.
-            command.addAll(List.of("-cp", System.getProperty("java.class.path"), ContenderMain.class.getName()));
+            command.addAll(List.of("-cp", release.classPath(store == Store.RELEASE), ContenderMain.class.getName()));
             command.addAll(List.of(store.name(), directory.toString(), "" + warmup, "" + seconds));
             Path output = directory.resolve("output");
             Process process = new ProcessBuilder(command)

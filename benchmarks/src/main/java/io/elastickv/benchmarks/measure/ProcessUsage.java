@@ -23,6 +23,11 @@ public final class ProcessUsage {
         return SYSTEM.getProcessCpuTime();
     }
 
+    /** Returns the resident memory of a process, or -1 if the system is not Linux. */
+    public static long residentBytes(long pid) {
+        return Memory.status(Long.toString(pid), "VmRSS:");
+    }
+
     /** Returns the recent CPU utilization of the whole machine, from 0 to 1, or a negative value if it is unknown. */
     public static double machineLoad() {
         return SYSTEM.getCpuLoad();
@@ -89,8 +94,12 @@ public final class ProcessUsage {
         }
 
         private static long status(String field) {
+            return status("self", field);
+        }
+
+        private static long status(String process, String field) {
             try {
-                for (String line : Files.readAllLines(Path.of("/proc/self/status"))) {
+                for (String line : Files.readAllLines(Path.of("/proc", process, "status"))) {
                     if (line.startsWith(field)) {
                         return Long.parseLong(line.substring(field.length())
                                         .replace("kB", "")
