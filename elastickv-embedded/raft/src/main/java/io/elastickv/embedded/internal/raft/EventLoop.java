@@ -132,7 +132,7 @@ public final class EventLoop implements Executor, AutoCloseable {
         this.nowNanos = nanos.getAsLong();
         this.nextTickNanos = nowNanos;
         this.starvation = new Starvation(nowNanos, THREADS::getCurrentThreadCpuTime);
-        this.waits = new WaitClock(nanos);
+        this.waits = new WaitClock(nanos, nowNanos);
         this.log = log;
         this.wallMillis = wallMillis;
         this.thread = new LoopThread(this::run, name);

@@ -14,9 +14,9 @@ final class WaitClock {
      */
     private volatile long state;
 
-    WaitClock(LongSupplier nanos) {
+    WaitClock(LongSupplier nanos, long nowNanos) {
         this.nanos = nanos;
-        this.originNanos = nanos.getAsLong();
+        this.originNanos = nowNanos;
     }
 
     void begin(long nowNanos) {

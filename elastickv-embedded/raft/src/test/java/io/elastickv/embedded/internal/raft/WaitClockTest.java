@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class WaitClockTest {
 
     private long now = -1_000;
-    private final WaitClock waits = new WaitClock(() -> now);
+    private final WaitClock waits = new WaitClock(() -> now, now);
 
     @Test
     void aWaitCountsBeforeItHasEnded() {
