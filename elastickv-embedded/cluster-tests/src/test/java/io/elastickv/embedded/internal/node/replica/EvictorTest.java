@@ -3,11 +3,11 @@ package io.elastickv.embedded.internal.node.replica;
 import static io.elastickv.embedded.internal.node.SplitCluster.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.api.Bytes;
+import io.elastickv.api.PutOptions;
 import io.elastickv.embedded.LocalCluster;
-import io.elastickv.embedded.internal.raft.core.model.Role;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -37,17 +37,13 @@ class EvictorTest {
             },
             () -> now);
 
-    /**
-     * Waits until every Raft group has a leader, because the evictor scans only the groups that its node leads. The
-     * catalog group is included, and may elect its leader after the shards are ready.
-     */
+    /** Gives each shard an expiring key, because the evictor skips the other shards. */
     @BeforeEach
-    void awaitLeaders() {
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(20))
-                .untilAsserted(() -> assertThat(nodes(cluster).get(0).hosts().values())
-                        .hasSize(SHARDS + 1)
-                        .allMatch(host -> host.group().status().role() == Role.LEADER));
+    void writeExpiringKeys() {
+        assertThat(scansAfter(0)).isZero();
+        PutOptions expiring = PutOptions.defaults().expireAfter(Duration.ofHours(1));
+        cluster.store(0).put(Bytes.utf8("a"), Bytes.utf8("in the upper shard"), expiring);
+        cluster.store(0).put(Bytes.utf8("b"), Bytes.utf8("in the lower shard"), expiring);
     }
 
     @AfterEach
@@ -65,7 +61,7 @@ class EvictorTest {
     @Test
     void aScanIsFollowedByAProportionalPause() {
         assertThat(scansAfter(0)).isOne();
-        long look = (SHARDS + 1) * shardNanos; // the shards and the catalog
+        long look = SHARDS * shardNanos;
         assertThat(scansAfter(19 * look - 1)).isZero();
         assertThat(scansAfter(1)).isOne();
     }
