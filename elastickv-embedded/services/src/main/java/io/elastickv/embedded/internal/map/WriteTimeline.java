@@ -67,15 +67,19 @@ final class WriteTimeline {
      * completed at least once, and the result is valid only until {@code mark} is called again.
      */
     Period periodOf(int slot, long version) {
-        int run = 0;
-        for (int i = 0; i < marks.size(); i++) {
-            Mark mark = marks.get(i);
-            run = mark.runOf(slot);
-            if (version <= mark.versions[run]) {
-                return new Period(i, run);
+        // The versions of a slot only grow, so a binary search finds the first mark that includes the version.
+        int low = 0;
+        int high = marks.size();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            Mark mark = marks.get(middle);
+            if (version <= mark.versions[mark.runOf(slot)]) {
+                high = middle;
+            } else {
+                low = middle + 1;
             }
         }
-        return new Period(marks.size(), run);
+        return new Period(low, marks.get(Math.min(low, marks.size() - 1)).runOf(slot));
     }
 
     /**

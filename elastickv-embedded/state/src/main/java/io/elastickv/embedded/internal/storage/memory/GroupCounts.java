@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.storage.memory;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;
@@ -133,11 +134,18 @@ final class GroupCounts {
     }
 
     /**
-     * Subtracts {@code count} keys of one slot from a group's counter. {@code wereLast} is true if the slot now holds
-     * no more keys of the group.
+     * Subtracts {@code count} keys of one slot from a group's counter. {@code remaining} holds the keys that are left
+     * in the slot.
      */
-    void remove(byte[] prefix, int slot, long count, boolean wereLast) {
-        remove(new ByteKey(prefix), slot / BLOCK_SLOTS, wereLast ? 1L << slot : 0, count);
+    void remove(byte[] prefix, int slot, long count, KeyTree remaining) {
+        ByteKey name = new ByteKey(prefix);
+        Group group = groups.get(name);
+        int block = slot / BLOCK_SLOTS;
+        // If no other slot of the block has keys of the group, as with a queue, the counter saves a search of the keys.
+        boolean wereLast = group != null && group.occupiedSlots(block) == 1L << slot
+                ? group.count(block) == count
+                : remaining.count(KeyInterval.withPrefix(prefix)) == 0;
+        remove(name, block, wereLast ? 1L << slot : 0, count);
     }
 
     private void remove(ByteKey prefix, int block, long slotBits, long count) {

@@ -285,7 +285,7 @@ final class Slot implements SlotReader, KeyTree.Pages {
     }
 
     private void subtractFromGroup(byte[] group, long count) {
-        table.groups.remove(group, number, count, keys.count(KeyInterval.withPrefix(group)) == 0);
+        table.groups.remove(group, number, count, keys);
     }
 
     /** Removes an entry from the bucket, the scan index and the expiry index. Does not change the key-ordered tree. */
