@@ -222,23 +222,12 @@ public final class NodeServices {
         context.callbacks().begin(threads);
         statistics.begin();
         PageSweeper sweeper = new PageSweeper(store, threads.readers());
-        Runnable sweep = () -> {
+        threads.everyUnlessIdle(PageSweeper.PERIOD_MILLIS, sweeper::isScanning, () -> {
             if (open.getAsBoolean()) {
                 sweeper.round(shards.stream()
                         .filter(host -> host.group().status().role() == Role.LEADER)
                         .map(LocalShard::stateMachine)
                         .toList());
-            }
-        };
-        // A scan that has begun continues at full speed on an idle node.
-        threads.every(PageSweeper.PERIOD_MILLIS, () -> {
-            if (sweeper.isScanning()) {
-                sweep.run();
-            }
-        });
-        threads.everyUnlessIdle(PageSweeper.PERIOD_MILLIS, () -> {
-            if (!sweeper.isScanning()) {
-                sweep.run();
             }
         });
         threads.everyUnlessIdle(EXPORT_EXPIRY_MILLIS, backups::expire);

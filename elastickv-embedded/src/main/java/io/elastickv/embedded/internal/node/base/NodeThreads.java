@@ -160,13 +160,18 @@ public final class NodeThreads implements AutoCloseable {
         periodic.add(millis, true, guarded(task));
     }
 
+    /** Like {@link #everyUnlessIdle(long, Runnable)}, but keeps the full rate while the task is {@code busy}. */
+    public void everyUnlessIdle(long millis, BooleanSupplier busy, Runnable task) {
+        periodic.add(millis, () -> !busy.getAsBoolean(), guarded(task));
+    }
+
     /**
      * Runs a task periodically, like {@link #every}, even if the control thread is stuck in a file operation. The
      * control thread normally runs all periodic tasks. Whenever the control thread may be stuck,
      * {@link #runEssentialTasksWhile} runs the task on another thread. The task itself must not wait for a file
      * operation.
      *
-     * @param slowerWhenIdle whether the task runs at most once a second while the node is idle
+     * @param slowerWhenIdle whether the task slows down as with {@link #everyUnlessIdle(long, Runnable)}
      */
     public void everyEvenIfBlocked(long millis, boolean slowerWhenIdle, Runnable task) {
         periodic.add(millis, slowerWhenIdle, essential.add(millis, guarded(task)));

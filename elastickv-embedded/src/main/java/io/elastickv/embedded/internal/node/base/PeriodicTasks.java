@@ -23,7 +23,7 @@ final class PeriodicTasks {
 
     private static final long REST_AFTER_BEATS = 100;
 
-    private record Task(long beats, boolean slowerWhenIdle, Runnable body) {}
+    private record Task(long beats, BooleanSupplier slowerWhenIdle, Runnable body) {}
 
     private final List<Task> tasks = new CopyOnWriteArrayList<>();
     private final BooleanSupplier idle;
@@ -43,6 +43,11 @@ final class PeriodicTasks {
      * must not throw.
      */
     void add(long millis, boolean slowerWhenIdle, Runnable task) {
+        add(millis, () -> slowerWhenIdle, task);
+    }
+
+    /** Adds a task that decides at each tick whether it may run less often on an idle node. */
+    void add(long millis, BooleanSupplier slowerWhenIdle, Runnable task) {
         long beats = (millis + BEAT_MILLIS - 1) / BEAT_MILLIS;
         tasks.add(new Task(beats, slowerWhenIdle, task));
     }
@@ -54,7 +59,7 @@ final class PeriodicTasks {
         long leastBeats = idleBeats > REST_AFTER_BEATS ? REST_BEATS : idleBeats > 0 ? IDLE_BEATS : 1;
         for (Task task : tasks) {
             // An interrupt means that the node is closing.
-            if (beat % (task.slowerWhenIdle ? Math.max(task.beats, leastBeats) : task.beats) == 0
+            if (beat % (task.slowerWhenIdle.getAsBoolean() ? Math.max(task.beats, leastBeats) : task.beats) == 0
                     && !Thread.currentThread().isInterrupted()) {
                 task.body.run();
             }

@@ -157,8 +157,8 @@ final class DriverHost implements AutoCloseable {
         return driver.isBusy(clock.getAsLong()) ? BUSY_PASS_MILLIS : paused ? PAUSED_PASS_MILLIS : PASS_MILLIS;
     }
 
-    /** Returns the planner's input in a comparable form, or null unless the cluster is healthy and has no load. */
-    private @Nullable Object idleSituation() {
+    /** Returns the planner's input, or null unless the cluster is healthy and has no load. */
+    private PlanningPause.@Nullable Situation idleSituation() {
         CatalogState state = driver.state();
         ShardHost catalog = hosts.get(Catalog.GROUP);
         if (catalog == null
@@ -168,18 +168,17 @@ final class DriverHost implements AutoCloseable {
                 || !reports.areIdle()) {
             return null;
         }
-        List<Object> situation = new ArrayList<>();
+        List<Long> upSinceMillis = new ArrayList<>();
         Map<String, ObservedNode> nodes = observations.nodes();
         for (CatalogNode node : state.nodes().values()) {
             ObservedNode seen = nodes.get(node.name());
             if (node.lifecycle() != NodeState.Lifecycle.ACTIVE || seen == null || !seen.up() || seen.freeBytes() == 0) {
                 return null;
             }
-            situation.add(seen.sinceMillis());
+            upSinceMillis.add(seen.sinceMillis());
         }
-        situation.add(catalog.group().status().appliedIndex());
-        situation.add(observations.members());
-        return situation;
+        return new PlanningPause.Situation(
+                catalog.group().status().appliedIndex(), upSinceMillis, observations.members());
     }
 
     private boolean leads() {

@@ -30,4 +30,11 @@ class PeriodicTasksTest {
         idle = false;
         assertThat(runsInTenSeconds()).containsExactly(100, 50, 2);
     }
+
+    @Test
+    void aBusyTaskKeepsItsRateOnAnIdleNode() {
+        tasks.add(100, () -> runs[0] >= 50, () -> runs[0]++);
+        idle = true;
+        assertThat(runsInTenSeconds()[0]).isEqualTo(50 + 5);
+    }
 }

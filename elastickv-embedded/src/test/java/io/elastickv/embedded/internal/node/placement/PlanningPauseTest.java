@@ -2,6 +2,8 @@ package io.elastickv.embedded.internal.node.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class PlanningPauseTest {
@@ -9,7 +11,11 @@ class PlanningPauseTest {
     private final PlanningPause pause = new PlanningPause();
     private long nowMillis;
 
-    private int passes(Object situation, int seconds) {
+    private static PlanningPause.Situation atIndex(long index) {
+        return new PlanningPause.Situation(index, List.of(0L), Map.of());
+    }
+
+    private int passes(PlanningPause.Situation situation, int seconds) {
         int passes = 0;
         for (int i = 0; i < seconds; i++) {
             nowMillis += 1_000;
@@ -20,9 +26,9 @@ class PlanningPauseTest {
 
     @Test
     void anIdleClusterPlansRarelyUntilSomethingChanges() {
-        assertThat(passes("idle", 10)).isEqualTo(10);
-        assertThat(passes("idle", 60)).isEqualTo(6);
-        assertThat(passes("another leader", 10)).isEqualTo(10);
+        assertThat(passes(atIndex(1), 10)).isEqualTo(10);
+        assertThat(passes(atIndex(1), 60)).isEqualTo(6);
+        assertThat(passes(atIndex(2), 10)).isEqualTo(10);
     }
 
     @Test
