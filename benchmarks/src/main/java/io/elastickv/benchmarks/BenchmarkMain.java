@@ -166,7 +166,8 @@ public final class BenchmarkMain implements Callable<Integer> {
             split = ",",
             paramLabel = "PART",
             description = "Measures transactions, locks, functions and watches under contention. PART selects the"
-                    + " benchmarks to run: transfers, lock, waiters, one-slot, cross-slot, queue, watch or plain. By"
+                    + " benchmarks to run: transfers, lock, waiters, one-slot, cross-slot, queue, bounded, watch or"
+                    + " plain. By"
                     + " default, all of them run. If --against names another build, the 'cross-slot' and"
                     + " 'plain' benchmarks use that build as their baseline. This option changes the defaults"
                     + " to --rounds " + CONTENTION_ROUNDS + ", --seconds " + CONTENTION_SECONDS

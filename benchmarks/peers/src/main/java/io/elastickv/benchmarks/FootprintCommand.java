@@ -4,6 +4,7 @@ import io.elastickv.benchmarks.measure.MarkdownTable;
 import io.elastickv.benchmarks.measure.ProcessUsage;
 import io.elastickv.benchmarks.measure.Samples;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -31,11 +32,12 @@ final class FootprintCommand implements Callable<Integer> {
             String title,
             String store,
             boolean ofRelease,
+            List<String> jvmOptions,
             Samples startSeconds,
             Samples idlePercent,
             Samples megabytes) {
-        Subject(String title, String store, boolean ofRelease) {
-            this(title, store, ofRelease, new Samples(), new Samples(), new Samples());
+        Subject(String title, String store, boolean ofRelease, String... jvmOptions) {
+            this(title, store, ofRelease, List.of(jvmOptions), new Samples(), new Samples(), new Samples());
         }
     }
 
@@ -59,8 +61,16 @@ final class FootprintCommand implements Callable<Integer> {
                 subjects.add(new Subject("Earlier release, " + storage, storage, true));
             }
         }
-        for (int round = 0; round < rounds; round++) {
-            measure(subjects);
+        Path archives = Files.createTempDirectory("elastickv-archives-");
+        try {
+            for (String store : List.of(FootprintMain.HAZELCAST, "HEAP", "OFF_HEAP")) {
+                subjects.add(withClassArchive(store, archives));
+            }
+            for (int round = 0; round < rounds; round++) {
+                measure(subjects);
+            }
+        } finally {
+            BenchmarkMain.remove(archives);
         }
         MarkdownTable table = new MarkdownTable(
                 new PrintWriter(System.out, true, StandardCharsets.UTF_8),
@@ -106,16 +116,30 @@ final class FootprintCommand implements Callable<Integer> {
         }
     }
 
+    /** Runs the node once to create an archive for class data sharing, and returns a subject that uses the archive. */
+    private Subject withClassArchive(String store, Path directory) throws IOException, InterruptedException {
+        Path archive = directory.resolve(store + ".jsa");
+        Process training = start(
+                new Subject(store, store, false, "-XX:ArchiveClassesAtExit=" + archive), directory.resolve(store));
+        training.getOutputStream().close();
+        training.getInputStream().transferTo(OutputStream.nullOutputStream());
+        if (training.waitFor() != 0 || !Files.exists(archive)) {
+            throw new IllegalStateException("the JVM wrote no class archive for " + store + "; use a HotSpot JVM");
+        }
+        String title = store.equals(FootprintMain.HAZELCAST) ? "Hazelcast" : "Elastickv, " + store;
+        return new Subject(title + ", class archive", store, false, "-Xshare:on", "-XX:SharedArchiveFile=" + archive);
+    }
+
     private Process start(Subject subject, Path directory) throws IOException {
-        return new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "--add-opens=java.base/java.lang=ALL-UNNAMED",
-                        "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED",
-                        "-cp",
-                        release.classPath(subject.ofRelease),
-                        FootprintMain.class.getName(),
-                        subject.store,
-                        directory.toString())
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "--add-opens=java.base/java.lang=ALL-UNNAMED",
+                "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED",
+                "-cp",
+                release.classPath(subject.ofRelease)));
+        command.addAll(subject.jvmOptions);
+        command.addAll(List.of(FootprintMain.class.getName(), subject.store, directory.toString()));
+        return new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
     }

@@ -17,7 +17,7 @@ final class PeersChart {
     private final Map<String, Map<Store, Double>> byLoad = new LinkedHashMap<>();
 
     void add(String load, Store store, double perSecond) {
-        if (!load.contains("after")) {
+        if (!load.contains("after") && store != Store.RELEASE) {
             byLoad.computeIfAbsent(load, unseen -> new LinkedHashMap<>()).put(store, perSecond);
         }
     }

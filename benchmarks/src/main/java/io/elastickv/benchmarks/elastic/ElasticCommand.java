@@ -139,7 +139,8 @@ public final class ElasticCommand implements Callable<Integer> {
             names = "--settle",
             paramLabel = "S",
             description = "For join and speedup: the seconds of load between the warm-up and the measurement, during "
-                    + "which the quota already applies. Default: half of --seconds")
+                    + "which the quota already applies (default: half of --seconds). For hot-shard: the "
+                    + "seconds before the last measurement (default: 30).")
     private @Nullable Integer settle;
 
     @Option(
@@ -263,7 +264,9 @@ public final class ElasticCommand implements Callable<Integer> {
             ElasticSetup setup =
                     new ElasticSetup(spreading, quota, load, Duration.ofSeconds(warm), window, timelines::add);
             long failed = switch (run) {
-                case HOT_SHARD -> new HotShardRun(setup, rate, most, keysCount).run(directory, keys);
+                case HOT_SHARD ->
+                    new HotShardRun(setup, rate, most, keysCount, Duration.ofSeconds(settle != null ? settle : 30))
+                            .run(directory, keys);
                 case MOVING_HOT_SPOT ->
                     new MovingHotSpotRun(
                                     setup,

@@ -41,14 +41,15 @@ public final class HotShardRun {
      * The time allowed for JIT compilation after rebalancing. A process that becomes a leader compiles code that it has
      * not run before. The compilation slows down all nodes, because the processes share the machine's processors.
      */
-    private static final Duration SETTLING = Duration.ofSeconds(30);
+    private final Duration settling;
 
     private final ElasticSetup setup;
     private final int mostSeconds;
     private final double mostPerSecond;
     private final int keysCount;
 
-    HotShardRun(ElasticSetup setup, double mostPerSecond, int mostSeconds, int keysCount) {
+    HotShardRun(ElasticSetup setup, double mostPerSecond, int mostSeconds, int keysCount, Duration settling) {
+        this.settling = settling;
         this.setup = setup;
         this.mostPerSecond = mostPerSecond;
         this.mostSeconds = mostSeconds;
@@ -130,7 +131,7 @@ public final class HotShardRun {
             cpu.print("during");
             printStalls(load.takeStalls());
             ElasticWatch.Phase after = reaction.measure("after", window);
-            Thread.sleep(SETTLING.toMillis());
+            Thread.sleep(settling.toMillis());
             cpu = new NodeCpu(cluster, loop);
             ElasticWatch.Phase settled = reaction.measure("settled", window);
             cpu.print("settled");

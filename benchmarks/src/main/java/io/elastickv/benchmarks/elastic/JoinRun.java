@@ -119,6 +119,10 @@ record JoinRun(ElasticSetup setup, Duration settling, int mostSeconds, Duration 
         OptionalInt reached = timeline.secondsUntil(GOAL * before, joined, STEP_SECONDS);
         System.out.printf("join: ratio in each %d s %s%n", STEP_SECONDS, steps);
         System.out.printf(
+                "join: ratio in the first %d s: %s%n",
+                FIRST_PHASE.toSeconds(),
+                MarkdownTable.number(timeline.perSecond(joined, joined + FIRST_PHASE.toSeconds()) / before));
+        System.out.printf(
                 Locale.ROOT,
                 "join: %.1f times the throughput before %s; ratio in seconds 20 to 30: %s; failed %d%n",
                 GOAL,

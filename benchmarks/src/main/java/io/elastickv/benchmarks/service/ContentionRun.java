@@ -30,6 +30,7 @@ public record ContentionRun(
         ONE_SLOT,
         CROSS_SLOT,
         QUEUE,
+        BOUNDED,
         WATCH,
         PLAIN
     }
@@ -63,6 +64,7 @@ public record ContentionRun(
                 case ONE_SLOT -> new JobQueueRun(turns, cluster, valueBytes).withinSlot();
                 case CROSS_SLOT -> new JobQueueRun(turns, cluster, valueBytes).acrossSlots(baseline);
                 case QUEUE -> new WorkQueueRun(turns, cluster, keyCount, valueBytes).run();
+                case BOUNDED -> new BoundedMapRun(turns, cluster, keyCount, valueBytes, outstanding).run();
                 case WATCH -> new WatchRun(turns, cluster, keyCount, valueBytes, outstanding).run();
                 case PLAIN -> throw new IllegalArgumentException("the part 'plain' starts its own clusters");
             };

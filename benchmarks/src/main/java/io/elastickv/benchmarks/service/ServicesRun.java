@@ -22,7 +22,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
@@ -31,7 +30,7 @@ import java.util.function.Supplier;
  * nodes.
  */
 public final class ServicesRun {
-    private static final int BOUND = 10_000;
+
     private static final int CONTENDERS = 16;
     private static final int WATCHERS = 10_000;
     private static final int WATCHED_PUTS = 500;
@@ -63,7 +62,7 @@ public final class ServicesRun {
                     "map.put against store.put",
                     load(outstanding, i -> any(maps, i).put(key("", i), value)),
                     puts("plain:"));
-            bounded();
+            new BoundedMapRun(turns, cluster, keys.length, value.length(), outstanding).run();
             contention();
             alone(nodes.get(0));
             long failed = new WatchRun(turns, cluster, keys.length, value.length(), outstanding).run();
@@ -91,19 +90,6 @@ public final class ServicesRun {
 
     private Supplier<ClosedLoop> blocking(Runnable calls) {
         return load(1, i -> CompletableFuture.runAsync(calls, caller));
-    }
-
-    private void bounded() throws InterruptedException {
-        List<AsyncDistributedMap<Long, Bytes>> caches = nodes.stream()
-                .map(node -> node.map("b", Codecs.int64(), Codecs.bytes())
-                        .withMaxSize(BOUND)
-                        .async())
-                .toList();
-        AtomicLong newKeys = new AtomicLong();
-        turns.compare(
-                "new keys into a full bounded map against store.put",
-                load(outstanding, i -> any(caches, i).put(newKeys.incrementAndGet(), value)),
-                puts("plain:"));
     }
 
     private void contention() throws InterruptedException {
