@@ -66,12 +66,33 @@ class EventLoopTest {
     }
 
     @Test
+    void aLoopWithoutTickersWaitsForASecondOrUntilTheNextAlarm() {
+        NoNetwork network = new NoNetwork();
+        EventLoop.Ticker ticker = now -> {};
+        // The clock stands still, so the timeouts are exact.
+        try (EventLoop loop = new EventLoop("test-loop", null, () -> 0, () -> 0, network)) {
+            loop.start();
+            Awaitility.await().until(network::lastWait, Duration.ofSeconds(1)::equals);
+
+            loop.execute(() -> loop.addTicker(ticker));
+            Awaitility.await().until(network::lastWait, Duration.ofMillis(20)::equals);
+
+            loop.execute(() -> {
+                loop.removeTicker(ticker);
+                loop.tickAt(ticker, Duration.ofMillis(300).toNanos());
+            });
+            Awaitility.await().until(network::lastWait, Duration.ofMillis(300)::equals);
+        }
+    }
+
+    @Test
     void noWakeUpIsLost() throws Exception {
         // The clock jumps back by decades after the start, so no timer tick ever becomes due. A tick would wake the
         // loop and thereby hide a lost wake-up.
         AtomicInteger readings = new AtomicInteger();
         EventLoop loop = new EventLoop(
                 "test-loop", null, () -> readings.getAndIncrement() < 1 ? 0 : -(1L << 60), () -> 0, new NoNetwork());
+        loop.addTicker(now -> {}); // A loop without tickers wakes up every second, whatever the clock shows.
         loop.start();
         List<Thread> callers = new ArrayList<>();
         AtomicInteger rounds = new AtomicInteger();
@@ -112,6 +133,19 @@ class EventLoopTest {
             return semaphore.tryAcquire(10, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             return false;
+        }
+    }
+
+    @Test
+    void aTaskThatArrivesJustBeforeTheLoopWaitsIsNotDelayed() throws Exception {
+        CompletableFuture<Boolean> flushed = new CompletableFuture<>();
+        NoNetwork network = new NoNetwork(() -> {}, () -> flushed.complete(true));
+        try (EventLoop loop = new EventLoop("test-loop", null, () -> 0, () -> 0, network)) {
+            // The flush comes after the iteration's tasks, and the loop is not yet waiting for a wake-up.
+            CompletableFuture<Duration> waitBeforeTask = flushed.thenApplyAsync(done -> network.lastWait(), loop);
+            loop.start();
+
+            assertThat(waitBeforeTask.get(10, TimeUnit.SECONDS)).isZero();
         }
     }
 

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft;
 
+import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
 /** The environment of an event loop that only runs tasks and has no connections. */
@@ -7,6 +8,7 @@ public final class NoNetwork implements EventLoop.Surroundings {
     private final Runnable onStart;
     private final Runnable onSend;
     private volatile Thread thread;
+    private volatile long lastWaitNanos;
 
     public NoNetwork() {
         this(() -> {}, () -> {});
@@ -29,7 +31,13 @@ public final class NoNetwork implements EventLoop.Surroundings {
 
     @Override
     public void await(long nanos) {
+        lastWaitNanos = nanos;
         LockSupport.parkNanos(this, nanos);
+    }
+
+    /** Returns the timeout of the event loop's latest wait. */
+    Duration lastWait() {
+        return Duration.ofNanos(lastWaitNanos);
     }
 
     @Override
