@@ -4,6 +4,7 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
+import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Functions;
 import io.elastickv.api.PartitionedMap;
 import io.elastickv.api.Watch;
@@ -15,8 +16,10 @@ import io.elastickv.embedded.internal.hidden.PageSweeper;
 import io.elastickv.embedded.internal.hidden.StoreInternals;
 import io.elastickv.embedded.internal.lock.NodeCoordination;
 import io.elastickv.embedded.internal.lock.SessionExpiry;
+import io.elastickv.embedded.internal.map.MapFormat;
 import io.elastickv.embedded.internal.map.MapServices;
 import io.elastickv.embedded.internal.map.SizeBounds;
+import io.elastickv.embedded.internal.map.StoreMap;
 import io.elastickv.embedded.internal.map.StorePartitionedMap;
 import io.elastickv.embedded.internal.queue.NodeQueues;
 import io.elastickv.embedded.internal.raft.core.model.Role;
@@ -174,6 +177,10 @@ final class ClientLayer {
         return queues.closeAsync()
                 .thenCompose(returned -> coordination.closeAsync())
                 .thenCompose(released -> coordinators.close(store).thenApply(ended -> released));
+    }
+
+    <K, V> DistributedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {
+        return new StoreMap<>(store, maps, new MapFormat<>(name, keys, values));
     }
 
     <P, S, V> PartitionedMap<P, S, V> partitionedMap(

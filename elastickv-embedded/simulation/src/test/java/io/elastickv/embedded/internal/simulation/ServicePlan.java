@@ -26,7 +26,9 @@ final class ServicePlan {
         TOPICS,
         COLLECTIONS,
         LISTENERS,
-        JOBS
+        JOBS,
+        /** Runs only on request, because another random choice would change the runs of all recorded seeds. */
+        MAPS
     }
 
     final Set<Kind> workloads = EnumSet.noneOf(Kind.class);
@@ -62,7 +64,7 @@ final class ServicePlan {
     private final long maxClockOffsetMillis;
 
     ServicePlan(Scenario scenario, Mutation mutation, SplittableRandom random) {
-        Kind[] kinds = Kind.values();
+        Kind[] kinds = EnumSet.complementOf(EnumSet.of(Kind.MAPS)).toArray(Kind[]::new);
         workloads.addAll(mutation.workloads());
         for (int i = workloads.isEmpty() ? 1 + random.nextInt(3) : 0; i > 0; i--) {
             workloads.add(kinds[random.nextInt(kinds.length)]);

@@ -66,6 +66,7 @@ final class ServiceRun {
                         case QUEUES -> new QueueWorkload(this, random.split());
                         case TOPICS -> new TopicWorkload(this, random.split());
                         case COLLECTIONS -> new CollectionWorkload(this, random.split());
+                        case MAPS -> new MapWorkload(this, random.split());
                         case JOBS -> new JobWorkload(this, random.split());
                         case LISTENERS -> new ListenerWorkload(this, random.split());
                     });
@@ -110,6 +111,7 @@ final class ServiceRun {
     /** Called when the first replica of a group has applied a log entry. */
     void applied(Replica replica, long index, byte[] payload, Object result) {
         triggers.applied(payload);
+        workloads.forEach(workload -> workload.applied(replica, payload));
         trace(() -> "shard " + replica.groupId + " applies entry " + index + " on " + replica.process.node.name + ": "
                 + CommandCodec.decode(payload).command() + " -> " + result);
     }

@@ -47,5 +47,7 @@ enum ServiceSituation {
     /** A subscriber resumed from a cursor. */
     WATCH_RESUMED,
     /** A subscriber received a change after a shard had elected a new leader. */
-    WATCH_SURVIVED_FAILOVER
+    WATCH_SURVIVED_FAILOVER,
+    /** One command evicted a batch of entries from an indexed map. Requires {@link ServicePlan.Kind#MAPS}. */
+    EVICTION_FROM_INDEXED_MAP
 }

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
+import java.util.EnumSet;
 import java.util.Properties;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -49,6 +50,21 @@ class ServicesSimulationTest {
         }
     }
 
+    /** To replay a failure, add {@code -Dsim.workload=MAPS} to the printed command. */
+    @Test
+    void aBoundedMapKeepsItsSizeAndItsIndexUnderFaults() throws InterruptedException {
+        Properties before = (Properties) System.getProperties().clone();
+        System.setProperty("sim.workload", ServicePlan.Kind.MAPS.name());
+        try {
+            // Seed 10 also changes the placement of the shards.
+            RunStatistics figures = Seeds.run(9, 2, 1, ServicesSimulationTest::scenario);
+            assertThat(figures.reached(ServiceSituation.EVICTION_FROM_INDEXED_MAP))
+                    .isPositive();
+        } finally {
+            System.setProperties(before);
+        }
+    }
+
     @Test
     void theSameSeedProducesTheSameRun() {
         for (int seed = 0; seed < 15; seed++) {
@@ -73,7 +89,8 @@ class ServicesSimulationTest {
             return; // One workload cannot reach all situations.
         }
         assertThat(figures.serviceCalls()).isGreaterThan(30 * figures.seeds());
-        for (ServiceSituation situation : ServiceSituation.values()) {
+        for (ServiceSituation situation :
+                EnumSet.complementOf(EnumSet.of(ServiceSituation.EVICTION_FROM_INDEXED_MAP))) {
             assertThat(figures.reached(situation)).as("%s", situation).isGreaterThanOrEqualTo(figures.seeds() / 100);
         }
     }

@@ -22,6 +22,9 @@ abstract class Workload {
     /** Called when a process has started, before the process receives any request. */
     void processStarted(ClientLayer client) {}
 
+    /** Called when the first replica of a group has applied a log entry. */
+    void applied(Replica replica, byte[] payload) {}
+
     /** Starts a random call on a running process. */
     abstract void startCall(ClientLayer client);
 
