@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.engine.NativeHeap;
 import java.util.Collection;
 import java.util.concurrent.Executor;
@@ -62,10 +63,11 @@ public final class StorageUpkeep {
 
     /** Starts the work that is due. One thread must call this method a few times a second. */
     public void poll() {
+        Collection<ShardStateMachine> current = shards.get();
+        dropIndexesIfMemoryIsShort(current);
         if (running.get()) {
             return;
         }
-        Collection<ShardStateMachine> current = shards.get();
         boolean compact = isCompactionDue();
         if (compact) {
             compactedNanos = nanos.getAsLong();
@@ -76,13 +78,28 @@ public final class StorageUpkeep {
         }
     }
 
+    /**
+     * Drops the indexes without waiting for the next review, because fast writes can fill the node before that review.
+     */
+    private void dropIndexesIfMemoryIsShort(Collection<ShardStateMachine> current) {
+        // Measuring the memory may read a file, which a node without indexes need not do.
+        double used = current.stream().anyMatch(ShardStateMachine::hasIndexes) ? memoryUse.getAsDouble() : 0;
+        if (used > ShardStore.DROP_INDEXES_ABOVE) {
+            execute(() -> current.forEach(shard -> shard.reviewIndexes(used)));
+        }
+    }
+
     private boolean isCompactionDue() {
         return nanos.getAsLong() - compactedNanos >= COMPACT_EVERY_NANOS;
     }
 
     private void submit(Collection<ShardStateMachine> current, boolean compact) {
+        execute(() -> work(current, compact));
+    }
+
+    private void execute(Runnable task) {
         try {
-            executor.execute(() -> work(current, compact));
+            executor.execute(task);
         } catch (RejectedExecutionException e) {
             LOG.debug("storage upkeep ends because the node is closing", e);
             running.set(false);

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.field.ExpiryChange;
 import io.elastickv.embedded.internal.command.field.Precondition;
+import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
@@ -29,7 +30,9 @@ class StorageUpkeepTest {
             0, 1, SlotRanges.of(0, KeySlot.COUNT - 1), StorageKind.OFF_HEAP, StorageOptions.DEFAULTS);
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private long nanos;
-    private final StorageUpkeep upkeep = new StorageUpkeep(() -> List.of(shard), () -> 0, tasks::add, () -> nanos);
+    private double memoryUse;
+    private final StorageUpkeep upkeep =
+            new StorageUpkeep(() -> List.of(shard), () -> memoryUse, tasks::add, () -> nanos);
 
     @BeforeEach
     void fill() {
@@ -67,6 +70,26 @@ class StorageUpkeepTest {
     void anUnchangedShardCausesNoTaskBetweenCompactions() {
         upkeep.poll();
         assertThat(tasks).isEmpty();
+    }
+
+    @Test
+    void aShortageOfMemoryDropsAnIndexBeforeTheNextReview() {
+        String prefix = "ekv:map:m:";
+        KeyInterval map = KeyInterval.withPrefix(prefix.getBytes(UTF_8));
+        for (int i = 0; i < 100; i++) {
+            apply(new Command.Put(
+                    (prefix + i).getBytes(UTF_8), new byte[1], Precondition.ALWAYS, ExpiryChange.NEVER, false));
+            shard.store().orderedKeys(map, false, 1);
+        }
+        pollAfter(Duration.ofSeconds(5));
+        memoryUse = 0.7;
+        pollAfter(Duration.ZERO);
+        assertThat(shard.store().orderedKeys(map, false, 1)).hasSize(1);
+
+        memoryUse = 0.8;
+        pollAfter(Duration.ZERO);
+
+        assertThat(shard.store().orderedKeys(map, false, 1)).isNull();
     }
 
     private void pollAfter(Duration pause) {

@@ -240,6 +240,11 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         state.store.reviewIndexes(memoryUse);
     }
 
+    /** See {@link ShardStore#hasIndexes}. May be called from any thread. */
+    public boolean hasIndexes() {
+        return state.store.hasIndexes();
+    }
+
     /** See {@link ShardStore#mayHaveExpiries}. May be called from any thread. */
     public boolean mayHaveExpiries() {
         return state.store.mayHaveExpiries();

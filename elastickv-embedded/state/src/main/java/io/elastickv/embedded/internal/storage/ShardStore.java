@@ -31,6 +31,12 @@ public interface ShardStore extends AutoCloseable {
     /** Returned instead of an expiry time if the key does not exist. */
     long ABSENT = -1;
 
+    /**
+     * The memory use above which {@link #reviewIndexes} drops all indexes, before the node evicts keys or refuses
+     * writes.
+     */
+    double DROP_INDEXES_ABOVE = 0.75;
+
     // ---- Writes. Only the apply thread may call these methods. ----
 
     /** Announces that the following changes belong to the log entry at {@code index}. */
@@ -275,6 +281,11 @@ public interface ShardStore extends AutoCloseable {
      * @param memoryUse the used fraction of the node's memory
      */
     void reviewIndexes(double memoryUse);
+
+    /**
+     * Returns whether any map has an index, even an incomplete index. Does not block. May be called from any thread.
+     */
+    boolean hasIndexes();
 
     /** Frees all entries. No command may be applied afterwards. Idempotent. */
     @Override

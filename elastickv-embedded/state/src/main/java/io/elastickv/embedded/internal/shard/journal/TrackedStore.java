@@ -353,6 +353,11 @@ public final class TrackedStore implements ShardStore {
     }
 
     @Override
+    public boolean hasIndexes() {
+        return store.hasIndexes();
+    }
+
+    @Override
     public void reviewIndexes(double memoryUse) {
         store.reviewIndexes(memoryUse);
     }

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.storage.memory;
 
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import java.util.ArrayList;
@@ -20,9 +21,6 @@ final class MapOrders {
 
     /** An index is at most about half as large as the stored data, so a build that starts below this use fits. */
     static final double BUILD_BELOW = 0.5;
-
-    /** The indexes are dropped before the node evicts keys or refuses writes. */
-    static final double DROP_ABOVE = 0.75;
 
     /** The number of reviews after which an unused index is dropped, which is about ten minutes. */
     static final int UNUSED_REVIEWS = 120;
@@ -102,7 +100,7 @@ final class MapOrders {
 
     /** Implements {@link MemoryStore#reviewIndexes}. */
     synchronized void review(double memoryUse) {
-        dropIf(order -> memoryUse > DROP_ABOVE || order.isObsoleteAfter(UNUSED_REVIEWS));
+        dropIf(order -> memoryUse > ShardStore.DROP_INDEXES_ABOVE || order.isObsoleteAfter(UNUSED_REVIEWS));
         if (memoryUse < BUILD_BELOW) {
             searches.forEach(this::indexIfWorthwhile);
         }
@@ -128,6 +126,10 @@ final class MapOrders {
             orders.computeIfAbsent(map, same -> new MapOrder(map.bytes, first, layout.newBucket(null)));
             searches.remove(map);
         }
+    }
+
+    boolean isEmpty() {
+        return orders.isEmpty();
     }
 
     boolean isBuilding() {

@@ -491,6 +491,11 @@ public final class MemoryStore implements ShardStore {
     }
 
     @Override
+    public boolean hasIndexes() {
+        return !orders.isEmpty();
+    }
+
+    @Override
     public void reviewIndexes(double memoryUse) {
         orders.review(memoryUse);
     }

@@ -106,8 +106,8 @@ class MapOrdersTest {
         fill(100);
         assertThat(index(MapOrders.BUILD_BELOW)).isFalse();
         assertThat(index(0)).isTrue();
-        assertThat(index(MapOrders.DROP_ABOVE)).isTrue();
-        assertThat(index(MapOrders.DROP_ABOVE + 0.01)).isFalse();
+        assertThat(index(ShardStore.DROP_INDEXES_ABOVE)).isTrue();
+        assertThat(index(ShardStore.DROP_INDEXES_ABOVE + 0.01)).isFalse();
         assertThat(index(0)).isTrue();
         for (int i = 0; i <= MapOrders.UNUSED_REVIEWS; i++) {
             store().reviewIndexes(0);
