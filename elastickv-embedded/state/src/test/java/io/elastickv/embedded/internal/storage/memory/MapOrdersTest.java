@@ -20,6 +20,7 @@ import java.util.NavigableSet;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -99,6 +100,24 @@ class MapOrdersTest {
 
         assertThat(during).containsExactly(key);
         assertThat(store().orderedKeys(ALL, false, 1)).containsExactly(key);
+    }
+
+    @Test
+    void aPageOfAnIndexedMapReadsOnlyTheSlotsOfItsKeys() throws Exception {
+        fill(100);
+        assertThat(index(0)).isTrue();
+        var firstKey = new RangeQuery.MapPage(0, KeySlot.COUNT - 1, KeyRanges.bounds(ALL), false, 1, 1 << 20, true);
+        int otherSlot = KeySlot.of(b(model.last()));
+
+        store().beginWrite(otherSlot); // A search of all slots would wait for the end of this batch.
+        try {
+            RangePage page = (RangePage)
+                    CompletableFuture.supplyAsync(() -> shard.query(firstKey)).get(10, TimeUnit.SECONDS);
+
+            assertThat(page.items()).map(RangePage.Item::key).containsExactly(b(model.first()));
+        } finally {
+            store().endWrite(otherSlot);
+        }
     }
 
     @Test
