@@ -142,7 +142,7 @@ final class GroupCounts {
         Group group = groups.get(name);
         int block = slot / BLOCK_SLOTS;
         // If no other slot of the block has keys of the group, as with a queue, the counter saves a search of the keys.
-        boolean wereLast = group != null && group.occupiedSlots(block) == 1L << slot
+        boolean wereLast = (group != null && group.occupiedSlots(block) == (1L << slot))
                 ? group.count(block) == count
                 : remaining.count(KeyInterval.withPrefix(prefix)) == 0;
         remove(name, block, wereLast ? 1L << slot : 0, count);
