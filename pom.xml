@@ -43,6 +43,7 @@
         <module>elastickv-embedded</module>
         <module>elastickv-redis-adapter</module>
         <module>elastickv-jgroups-raft</module>
+        <module>elastickv-rocksdb</module>
         <module>integrations</module>
         <module>elastickv-cli</module>
         <module>samples</module>
@@ -67,6 +68,7 @@
         <chronicle-map.version>2026.1</chronicle-map.version>
         <chronicle-core.version>2026.3</chronicle-core.version>
         <chronicle-bytes.version>2026.3</chronicle-bytes.version>
+        <rocksdb.version>11.8.1</rocksdb.version>
         <slf4j.version>2.0.20</slf4j.version>
         <logback.version>1.5.38</logback.version>
         <netty.version>4.1.140.Final</netty.version>
@@ -186,6 +188,11 @@
             <dependency>
                 <groupId>io.elastickv</groupId>
                 <artifactId>elastickv-jgroups-raft</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.elastickv</groupId>
+                <artifactId>elastickv-rocksdb</artifactId>
                 <version>${project.version}</version>
             </dependency>
             <dependency>

@@ -14,6 +14,9 @@ import java.util.OptionalLong;
  * <p>The elements of a large collection that is deleted or expires are normally removed within a second. The node
  * checks about 2,500 large collections per second, so the removal takes longer on a node that leads many of them.
  *
+ * <p>For a node that stores its entries on disk, {@code storedBytes} and {@code usedBytes} are the total length of the
+ * keys and values, and {@code limitBytes} adds the disk space that new data may use.
+ *
  * @param node the name of the node
  * @param offHeap whether the node stores its values outside the heap
  * @param storedBytes the memory that the entries of the node's replicas use

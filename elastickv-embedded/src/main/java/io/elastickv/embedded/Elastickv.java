@@ -512,8 +512,8 @@ public final class Elastickv {
     }
 
     /**
-     * Sets where the node keeps values in memory. The default is {@link StorageEngine#OFF_HEAP} if the JVM allows it.
-     * Otherwise, the node logs a warning and uses {@link StorageEngine#HEAP}.
+     * Sets where the node keeps values. The default is {@link StorageEngine#OFF_HEAP} if the JVM allows it. Otherwise,
+     * the node logs a warning and uses {@link StorageEngine#HEAP}.
      *
      * @param choice the storage engine
      * @return this builder
@@ -530,6 +530,9 @@ public final class Elastickv {
      * <p>When the stored data approaches the memory limit, writes to the node's shards are rejected with
      * {@link io.elastickv.api.OverloadedException}. If values are kept on the heap, writes are also rejected when the
      * data approaches the maximum heap size.
+     *
+     * <p>With {@link StorageEngine#DISK}, the caches and write buffers use a quarter of this limit, and writes are
+     * rejected when the disk is nearly full.
      *
      * @param bytes the limit in bytes, at least 64 MiB
      * @return this builder

@@ -1,7 +1,7 @@
 package io.elastickv.embedded;
 
 /**
- * Specifies where a node keeps its values in memory. With either engine, the log on disk makes the values durable.
+ * Specifies where a node keeps its values. With every engine, the log on disk makes the values durable.
  *
  * @see Elastickv#storage
  */
@@ -17,5 +17,12 @@ public enum StorageEngine {
      * Keeps values on the Java heap. This engine needs no JVM flags, but every entry adds work for the garbage
      * collector.
      */
-    HEAP
+    HEAP,
+
+    /**
+     * Keeps values on disk, in RocksDB, so that a node can hold more data than fits in its memory. This engine needs
+     * the dependency {@code io.elastickv:elastickv-rocksdb}, and no JVM flags. Its caches and write buffers use a
+     * quarter of the {@linkplain Elastickv#memoryLimit memory limit}.
+     */
+    DISK
 }

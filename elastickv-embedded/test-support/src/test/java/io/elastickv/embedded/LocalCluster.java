@@ -249,7 +249,7 @@ public final class LocalCluster implements AutoCloseable {
                 .seeds(seeds())
                 .shards(settings.shards)
                 .durability(settings.durability)
-                .storage(settings.storage)
+                .storage(TestStorage.or(settings.storage))
                 .dataDirectory(directoryOf(i));
         if (!settings.drivesPlacement) {
             builder.withoutPlacementDriver();

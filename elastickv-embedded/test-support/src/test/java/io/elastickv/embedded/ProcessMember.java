@@ -90,6 +90,7 @@ public final class ProcessMember {
         command.add(ProcessNode.class.getName());
         command.add("name=" + name);
         settings.forEach((key, value) -> command.add(key + "=" + value));
+        command.add("storage=" + TestStorage.or(StorageEngine.valueOf(settings.getOrDefault("storage", "HEAP"))));
         try {
             this.process = new ProcessBuilder(command).redirectErrorStream(true).start();
         } catch (IOException e) {

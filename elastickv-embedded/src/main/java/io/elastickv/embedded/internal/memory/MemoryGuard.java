@@ -4,11 +4,13 @@ import io.elastickv.api.MemoryInfo;
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom;
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom.Pool;
 import io.elastickv.embedded.internal.routing.admission.MemoryLimits;
+import io.elastickv.embedded.internal.storage.DiskSpace;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;
 import java.nio.file.Path;
 import java.util.OptionalLong;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,6 +69,9 @@ public final class MemoryGuard {
     private final @Nullable LongSupplier processBytes;
     private final long heapBytes;
     private final LongSupplier storedOnHeap;
+
+    /** Set before the guard is published if the entries are on disk. The other fields then describe only the heap. */
+    private @Nullable DiskGuard disk;
 
     /**
      * The amount of data that was stored when the process came near its memory limit.
@@ -136,9 +141,19 @@ public final class MemoryGuard {
                 : new MemoryGuard(node, limit, StoredBytes.OFF_HEAP::total, process::usedBytes);
     }
 
+    /** Returns a guard for a node that stores its entries on disk, and keeps only counters and services on the heap. */
+    public static MemoryGuard ofDisk(String node, Supplier<DiskSpace> space, @Nullable Long chosenBytes) {
+        MemoryGuard guard = of(node, StorageKind.HEAP, chosenBytes);
+        guard.disk = new DiskGuard(space, StoredBytes.DISK::total);
+        return guard;
+    }
+
     /** Describes the node's memory limits for the log. */
     public String describe() {
         String heap = "a heap of " + (Runtime.getRuntime().maxMemory() >> 20) + " MiB";
+        if (disk != null) {
+            return "values on disk, with " + heap;
+        }
         if (processBytes == null) {
             return "values on the heap, using up to " + (limitBytes >> 20) + " MiB of " + heap;
         }
@@ -176,6 +191,9 @@ public final class MemoryGuard {
 
     /** Returns the current memory use. Any thread may call this. */
     public MemoryInfo usage() {
+        if (disk != null) {
+            return disk.usage(node, full);
+        }
         long stored = Math.max(0, storedBytes.getAsLong());
         if (processBytes == null) {
             return new MemoryInfo(node, false, stored, stored, OptionalLong.of(limitBytes), full);
@@ -199,7 +217,7 @@ public final class MemoryGuard {
 
     /** Returns how much more data the node can take before it is full. Any thread may call this. */
     public MemoryRoom room() {
-        return room(droppableBytes);
+        return disk != null ? disk.room() : room(droppableBytes);
     }
 
     /**
@@ -240,7 +258,7 @@ public final class MemoryGuard {
             LOG.warn(
                     "node {} is full with {} MiB of data, so its shards refuse writes that add data. {}",
                     node,
-                    stored >> 20,
+                    usage().storedBytes() >> 20,
                     reached);
         } else {
             LOG.info("node {} has room for writes again", node);
@@ -250,10 +268,9 @@ public final class MemoryGuard {
 
     /** Returns how much data the next round of eviction should delete, or 0. Any thread may call this. */
     public long bytesToEvict() {
-        long capacity = capacityBytes;
-        return storedBytes.getAsLong() - droppableBytes > EVICT_ABOVE * capacity
-                ? Math.max(1, (long) (EVICTION_STEP * capacity))
-                : 0;
+        long capacity = disk != null ? disk.capacityBytes() : capacityBytes;
+        long stored = disk != null ? disk.storedBytes() : storedBytes.getAsLong();
+        return stored - droppableBytes > EVICT_ABOVE * capacity ? Math.max(1, (long) (EVICTION_STEP * capacity)) : 0;
     }
 
     /**
@@ -276,6 +293,13 @@ public final class MemoryGuard {
 
     /** Describes the limit that the node has reached and how to make room. Returns null if the node has room. */
     private @Nullable String reachedLimit(long stored) {
+        if (disk != null) {
+            return reaches(stored, limitBytes)
+                    ? "The entries are stored on disk, but per-map counters, locks and transactions have filled the "
+                            + (limitBytes >> 20)
+                            + " MiB of the heap that data may use. Use fewer maps, add nodes, or raise -Xmx and memoryLimit."
+                    : disk.poll(full);
+        }
         if (processBytes == null) {
             return reaches(stored, limitBytes)
                     ? "The entries have reached the " + (limitBytes >> 20) + " MiB of the heap that data may use."

@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.node.control.MemoryReservations;
 import io.elastickv.embedded.internal.node.directory.DataDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeDisk;
+import io.elastickv.embedded.internal.node.directory.NodeStores;
 import io.elastickv.embedded.internal.node.replica.LeaderTracker;
 import io.elastickv.embedded.internal.node.replica.LocalReplicas;
 import io.elastickv.embedded.internal.node.replica.NodeCheckpoints;
@@ -57,6 +58,7 @@ public final class NodeStorage implements AutoCloseable {
     private final NodeThreads threads;
     private final SplitOffs splitOffs;
     private final MemoryGuard memory;
+    private final NodeStores stores;
     private final MemoryReservations reservations;
     private final NodeCheckpoints checkpoints;
     private final LocalReplicas replicas;
@@ -82,8 +84,9 @@ public final class NodeStorage implements AutoCloseable {
         this.log = log;
         this.hosts = context.hosts();
         this.threads = context.threads();
+        this.stores = NodeStores.open(config, directory.path());
         this.diagnostics = new RaftDiagnostics(self, channel);
-        this.memory = MemoryGuard.of(self, config.engine(), config.storage().memoryLimit());
+        this.memory = NodeStores.guard(config, config.storage().memoryLimit());
         this.splitOffs = new SplitOffs();
         splitOffs.onSplit(new SplitListener() {
             @Override
@@ -114,7 +117,16 @@ public final class NodeStorage implements AutoCloseable {
                         self,
                         log,
                         new NodeParts(
-                                config, directory, log, channel, loopOf, leaders, threads, checkpoints, router.gate()),
+                                config,
+                                stores,
+                                directory,
+                                log,
+                                channel,
+                                loopOf,
+                                leaders,
+                                threads,
+                                checkpoints,
+                                router.gate()),
                         splitOffs),
                 checkpoints::require,
                 splitOffs,
@@ -259,6 +271,7 @@ public final class NodeStorage implements AutoCloseable {
         NodeDisk.closeQuietly(log);
         hosts.values().forEach(ShardHost::close);
         NodeDisk.closeQuietly(splitOffs);
+        NodeDisk.closeQuietly(stores);
         NodeDisk.closeQuietly(directory);
     }
 }

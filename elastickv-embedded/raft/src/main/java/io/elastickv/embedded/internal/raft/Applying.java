@@ -33,6 +33,7 @@ final class Applying {
     private final ProposalQueue proposals;
     private final GroupCheckpoints checkpoints;
     private final EntryReader log;
+    private final ApplyGate gate;
     private long commitIndex;
     private long index;
     private long term;
@@ -45,7 +46,9 @@ final class Applying {
             ProposalQueue proposals,
             GroupCheckpoints checkpoints,
             EntryReader log,
+            ApplyGate gate,
             long term) {
+        this.gate = gate;
         this.core = core;
         this.stateMachine = stateMachine;
         this.proposals = proposals;
@@ -77,18 +80,23 @@ final class Applying {
 
     /** Applies a bounded number of committed entries, and returns whether more entries could be applied immediately. */
     boolean some() {
+        if (gate.isWaiting()) {
+            return false;
+        }
         List<LogEntry> read = fromLog;
         fromLog = List.of();
         if (core.stateLost()) {
             return false; // A snapshot must be installed first.
         }
+        stateMachine.checkStorage();
         // The entries are outdated if a snapshot was installed during the read.
         if (!read.isEmpty() && read.get(0).index() == index + 1) {
             checkTerms(read);
             apply(read);
+            fromLog = List.copyOf(read.subList((int) (index + 1 - read.get(0).index()), read.size()));
         }
         long budget = MAX_ENTRIES_PER_ITERATION;
-        while (index < commitIndex && budget > 0 && !readingLog) {
+        while (index < commitIndex && budget > 0 && !readingLog && !gate.isWaiting()) {
             int most = (int) Math.min(budget, commitIndex - index);
             List<LogEntry> entries = core.committedEntries(index + 1, most, MAX_BYTES_PER_ITERATION);
             if (entries.isEmpty()) {
@@ -133,12 +141,32 @@ final class Applying {
         String leader = core.leader();
         for (int i = 0; i < entries.size(); i++) {
             LogEntry entry = entries.get(i);
+            if (stateMachine.usesDisk() && !isAdmitted(entries, i)) {
+                return;
+            }
             Object result = apply(entry);
             index = entry.index();
             term = entry.term();
             checkpoints.applied(entry.payload().length + ENTRY_OVERHEAD_BYTES);
             proposals.applied(entry, result, leader);
         }
+    }
+
+    private boolean isAdmitted(List<LogEntry> entries, int position) {
+        LogEntry entry = entries.get(position);
+        return entry.kind() != EntryKind.COMMAND
+                || gate.admits(
+                        entry.index(),
+                        entry.payload(),
+                        () -> entries.subList(position + 1, entries.size()).stream()
+                                .filter(later -> later.kind() == EntryKind.COMMAND)
+                                .limit(ApplyGate.READ_AHEAD)
+                                .map(LogEntry::payload)
+                                .toList());
+    }
+
+    boolean isWaitingForDisk() {
+        return gate.isWaiting();
     }
 
     private @Nullable Object apply(LogEntry entry) {

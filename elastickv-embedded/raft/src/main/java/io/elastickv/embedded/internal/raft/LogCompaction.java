@@ -79,7 +79,9 @@ final class LogCompaction {
                 if (follows) {
                     snapshots.follows(MemberId.node(peer.peer()));
                 }
-                if (follows && !pressing) {
+                // A snapshot of a state on disk is so large that the log is also kept for a follower that is
+                // restarting.
+                if ((follows || snapshots.isOnDisk()) && !pressing) {
                     floor = Math.min(floor, peer.matchIndex());
                 }
             }

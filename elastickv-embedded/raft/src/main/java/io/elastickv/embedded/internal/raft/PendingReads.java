@@ -85,6 +85,18 @@ public final class PendingReads {
         }
     }
 
+    /**
+     * Sends the reads that wait for unapplied entries to the leader. A follower calls this method while it waits for
+     * its disk. The leader rarely waits, because it loads a command's data before it proposes the command.
+     */
+    public void redirect(@Nullable String leader) {
+        while (leader != null && !waitingToApply.isEmpty()) {
+            for (ReadCallback callback : waitingToApply.remove().asked.callbacks()) {
+                answers.deliver(() -> callback.failed(Refusal.NOT_LEADER, leader));
+            }
+        }
+    }
+
     /** Implements {@link Replica#freshAsOfNanos()}. */
     public long freshAsOfNanos() {
         return freshAsOfNanos;

@@ -147,7 +147,13 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
                 start.bytesSinceNewest(),
                 () -> loop.markDirty(this));
         this.entries = new EntryReader(this, log);
-        this.applying = new Applying(core, stateMachine, proposals, checkpoints, entries, start.appliedTerm());
+        ApplyGate gate = new ApplyGate(
+                stateMachine,
+                task -> loop.executeUnlessEnded(() -> {
+                    task.run();
+                    loop.markDirty(this);
+                }));
+        this.applying = new Applying(core, stateMachine, proposals, checkpoints, entries, gate, start.appliedTerm());
         this.preference = new LeaderPreference(groupId, MemberId.node(self), preferredLeader, core);
         this.leadership = new Leadership(this, core, preference);
         this.compaction = new LogCompaction(this, core, snapshots, checkpoints);
@@ -524,6 +530,9 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
             clock.observe(stateMachine.logTimeMillis(), loop.nowMillis(), loop.nowNanos());
             if (!core.stateLost()) {
                 reads.serve(applying.index());
+            }
+            if (applying.isWaitingForDisk() && core.role() != Role.LEADER) {
+                reads.redirect(nodeOf(core.leader()));
             }
             freeze.settle(loop.nowNanos(), core.lastIndex(), applying.index(), core.term());
             hintReachable();

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.field.Blocker;
 import io.elastickv.embedded.internal.command.query.InventoryQuery;
 import io.elastickv.embedded.internal.command.query.KeyLockQuery;
@@ -17,10 +18,15 @@ import io.elastickv.embedded.internal.raft.contract.ReadCallback;
 import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.routing.locktable.LeaderQueue;
 import io.elastickv.embedded.internal.routing.locktable.WaitTerms;
+import io.elastickv.embedded.internal.servicestate.Footprint;
+import io.elastickv.embedded.internal.shard.Prefetch;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.StateDiscardedException;
+import io.elastickv.embedded.internal.storage.CachedReads;
+import io.elastickv.embedded.internal.storage.DiskAccess;
 import java.util.Collection;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
@@ -79,6 +85,7 @@ public final class ShardEndpoint {
     private final Executor readers;
     private final KeyRelief relief;
     private final LeaderQueue queue;
+    private final DiskWrites diskWrites;
     private final ServiceGate gate;
 
     /**
@@ -98,6 +105,7 @@ public final class ShardEndpoint {
         this.readers = readers;
         this.relief = new KeyRelief(stateMachine.meter()::lastReading);
         this.queue = new LeaderQueue(group, stateMachine, gate);
+        this.diskWrites = new DiskWrites(group.loop(), stateMachine);
     }
 
     /** Returns the replica. */
@@ -125,7 +133,12 @@ public final class ShardEndpoint {
      * {@code envelope}. The callback's result is a {@code CommandResult}.
      */
     public void write(byte[] envelope, ProposalCallback callback) {
-        queue.propose(envelope, callback);
+        DiskAccess disk = stateMachine.store().disk();
+        if (disk != null && CommandCodec.decode(envelope).command() instanceof Command.EvictExpired evict) {
+            diskWrites.whenLoaded(disk, evict, () -> queue.propose(envelope, callback));
+        } else {
+            queue.propose(envelope, callback);
+        }
     }
 
     /** Proposes a client's command as soon as nothing conflicts with it. {@code envelope} contains the command. */
@@ -134,8 +147,14 @@ public final class ShardEndpoint {
                 && terms.ticket() == WaitTerms.NO_TICKET
                 && group.status().role() == Role.LEADER
                 && !relief.admits(command, group.loop().nowNanos());
-        if (throttled) {
+        DiskAccess disk =
+                group.status().role() == Role.LEADER ? stateMachine.store().disk() : null;
+        // A congested disk still takes the commands without keys, such as those that renew or release locks.
+        if (throttled
+                || (disk != null && disk.isCongested() && !Footprint.of(command).isEmpty())) {
             reply.notProposed(ProposalCallback.Refusal.OVERLOADED, null);
+        } else if (disk != null) {
+            diskWrites.whenLoaded(disk, command, () -> queue.write(envelope, command, terms, reply));
         } else {
             queue.write(envelope, command, terms, reply);
         }
@@ -217,12 +236,28 @@ public final class ShardEndpoint {
     }
 
     private void run(Query query, Supplier<QueryResult> work, QueryReply reply) {
-        if (!takesLong(query)) {
+        DiskAccess disk = stateMachine.store().disk();
+        if (takesLong(query)) {
+            answerOn(readers, work, reply);
+        } else if (disk == null) {
             answer(work, reply);
-            return;
+        } else if (query instanceof SlotQuery) {
+            // These queries use state that belongs to the event loop, so only their reads move to another thread.
+            CompletableFuture<?> loaded = Prefetch.beforeAnswering(stateMachine.state(), disk, query);
+            if (loaded == null) {
+                answer(work, reply);
+            } else {
+                var unused = loaded.whenComplete(
+                        (result, failure) -> answerOn(group.loop()::executeUnlessEnded, work, reply));
+            }
+        } else if (!answer(() -> CachedReads.call(work), reply)) {
+            answerOn(disk.readers(), work, reply);
         }
+    }
+
+    private void answerOn(Executor executor, Supplier<QueryResult> work, QueryReply reply) {
         try {
-            readers.execute(() -> answer(work, reply));
+            executor.execute(() -> answer(work, reply));
         } catch (RejectedExecutionException e) {
             LOG.debug("rejected a query because the node is closing", e);
             reply.refused(ProposalCallback.Refusal.FAILED, null);
@@ -230,8 +265,7 @@ public final class ShardEndpoint {
     }
 
     private boolean takesLong(Query query) {
-        return !stateMachine.isInMemory(query)
-                || query instanceof Query.Scan
+        return query instanceof Query.Scan
                 || query instanceof SpaceQuery
                 || query instanceof SlotQuery.Entries
                 || (query instanceof InventoryQuery inventory && inventory.subject() == InventoryQuery.Subject.MAPS)
@@ -242,19 +276,22 @@ public final class ShardEndpoint {
                 || (query instanceof Query.GetMany many && many.keys().size() > MANY_KEYS);
     }
 
-    private void answer(Supplier<QueryResult> work, QueryReply reply) {
+    /** Runs a query and replies. Returns false without a reply if the query needs data that is not cached. */
+    private boolean answer(Supplier<QueryResult> work, QueryReply reply) {
         QueryResult result;
         try {
             result = work.get();
-        } catch (StateDiscardedException e) {
-            reply.refused(ProposalCallback.Refusal.FAILED, null); // The caller asks another replica.
-            return;
+        } catch (CachedReads.Miss e) {
+            return false;
         } catch (RuntimeException e) {
-            LOG.warn("{}: a query failed", GroupName.of(group.groupId()), e);
-            reply.refused(ProposalCallback.Refusal.FAILED, null);
-            return;
+            if (!(e instanceof StateDiscardedException)) {
+                LOG.warn("{}: a query failed", GroupName.of(group.groupId()), e);
+            }
+            reply.refused(ProposalCallback.Refusal.FAILED, null); // The caller asks another replica.
+            return true;
         }
         reply.answered(result);
+        return true;
     }
 
     public ShardStateMachine stateMachine() {

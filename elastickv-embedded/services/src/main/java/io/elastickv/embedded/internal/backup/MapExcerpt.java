@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.storage.CachedReads;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.checkpoint.EntrySink;
 import java.io.IOException;
@@ -42,6 +43,14 @@ public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, 
         }
         // The copy must include the prepared transactions, which are normally kept only on the heap.
         machine.system().flush();
+        try {
+            return CachedReads.call(() -> copy(machine, prefix));
+        } catch (CachedReads.Miss e) {
+            return Optional.empty();
+        }
+    }
+
+    private static Optional<CapturedState> copy(ShardStateMachine machine, byte[] prefix) {
         ShardStore store = machine.store();
         List<SlotRange> slots = machine.ownership().slots().ranges();
         List<byte[]> keys = new ArrayList<>();

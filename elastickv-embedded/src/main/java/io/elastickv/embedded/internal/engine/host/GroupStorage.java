@@ -12,6 +12,7 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.directory.DataDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeDisk;
+import io.elastickv.embedded.internal.node.directory.NodeStores;
 import io.elastickv.embedded.internal.node.replica.StorageUpkeep;
 import io.elastickv.embedded.internal.placement.load.LoadReporter;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
@@ -43,6 +44,7 @@ final class GroupStorage implements AutoCloseable {
     private final NodeConfig config;
     private final NodeThreads threads;
     private final NodeLog log;
+    private final NodeStores stores;
 
     /**
      * Recovers the state from the newest checkpoint.
@@ -56,6 +58,7 @@ final class GroupStorage implements AutoCloseable {
         this.directory = local.directory();
         this.raft = local.protocol();
         this.log = local.files();
+        this.stores = context.stores();
         this.shard = HostedShard.recover(context);
     }
 
@@ -66,7 +69,7 @@ final class GroupStorage implements AutoCloseable {
      */
     static MemoryGuard checkedMemory(NodeConfig config) {
         NodeDisk.checkStorageEngine(config);
-        return MemoryGuard.of(config.name(), config.engine(), config.storage().memoryLimit());
+        return NodeStores.guard(config, config.storage().memoryLimit());
     }
 
     /**
@@ -140,6 +143,7 @@ final class GroupStorage implements AutoCloseable {
     @Override
     public void close() {
         NodeDisk.closeQuietly(shard);
+        NodeDisk.closeQuietly(stores);
         NodeDisk.closeQuietly(directory);
     }
 }

@@ -27,6 +27,7 @@ import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.SteadyClock;
 import io.elastickv.embedded.internal.node.control.ControlClient;
 import io.elastickv.embedded.internal.node.directory.NodeDisk;
+import io.elastickv.embedded.internal.node.directory.NodeStores;
 import io.elastickv.embedded.internal.node.replica.LocalShard;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
@@ -115,8 +116,19 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
             ConsensusEngine.LocalLog local = Objects.requireNonNull(engine.localLog());
             undo.accept(local.directory());
             NodeFiles files = local.directory().files();
+            NodeStores stores = NodeStores.open(config, local.directory().path());
+            undo.accept(stores);
             ReplicaContext replica = new ReplicaContext(
-                    config, engine.name(), files, local.checkpoints(), local.files(), loop, rpc, threads, route);
+                    config,
+                    stores,
+                    engine.name(),
+                    files,
+                    local.checkpoints(),
+                    local.files(),
+                    loop,
+                    rpc,
+                    threads,
+                    route);
             this.storage = new GroupStorage(local, memory, replica);
             undo.accept(storage.shard);
             new LeaderRequests(self, storage.raft, roster, router.fullNodes()).register(rpc);

@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.engine.CommittedEntry;
 import io.elastickv.embedded.internal.engine.Members;
 import io.elastickv.embedded.internal.engine.SnapshotPoint;
 import io.elastickv.embedded.internal.engine.replica.Proposals.Batch;
+import io.elastickv.embedded.internal.raft.ApplyGate;
 import io.elastickv.embedded.internal.raft.contract.StateMachine;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -34,6 +35,7 @@ final class Applier {
 
     private final StateMachine machine;
     private final Proposals proposals;
+    private final ApplyGate gate;
     private final ArrayDeque<CommittedEntry> committed = new ArrayDeque<>();
     private final LongAdder appliedCommands = new LongAdder();
     private final LongAdder appliedBatches = new LongAdder();
@@ -43,7 +45,11 @@ final class Applier {
     private Members members;
     private long commandIndex;
 
-    Applier(StateMachine machine, Proposals proposals, SnapshotPoint start, long commandIndex) {
+    /** The number of commands of the next entry that have passed the gate. */
+    private int admittedCommands;
+
+    Applier(StateMachine machine, ApplyGate gate, Proposals proposals, SnapshotPoint start, long commandIndex) {
+        this.gate = gate;
         this.machine = machine;
         this.proposals = proposals;
         this.index = start.index();
@@ -96,12 +102,38 @@ final class Applier {
         long lastCommandIndex = commandIndex + MAX_COMMANDS_PER_STEP;
         long bytes = 0;
         while (!committed.isEmpty() && commandIndex < lastCommandIndex && bytes < MAX_BYTES_PER_STEP) {
+            if (machine.usesDisk() && !isAdmitted(committed.element())) {
+                break;
+            }
             CommittedEntry entry = committed.remove();
             apply(entry);
             byte[] payload = entry.command();
             bytes += ENTRY_OVERHEAD_BYTES + (payload == null ? 0L : payload.length);
         }
         return bytes;
+    }
+
+    /**
+     * Prepares all commands of an entry before the first is applied, because a checkpoint covers only whole entries.
+     */
+    private boolean isAdmitted(CommittedEntry entry) {
+        byte[] payload = entry.command();
+        List<byte[]> commands = payload == null ? List.of() : CommandBatch.decode(payload);
+        for (; admittedCommands < commands.size(); admittedCommands++) {
+            int next = admittedCommands + 1;
+            if (!gate.admits(
+                    commandIndex + next,
+                    commands.get(admittedCommands),
+                    () -> commands.subList(next, Math.min(commands.size(), next + ApplyGate.READ_AHEAD)))) {
+                return false;
+            }
+        }
+        admittedCommands = 0;
+        return true;
+    }
+
+    boolean isWaitingForDisk() {
+        return gate.isWaiting();
     }
 
     private void apply(CommittedEntry entry) {

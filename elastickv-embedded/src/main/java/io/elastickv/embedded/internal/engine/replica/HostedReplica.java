@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.engine.SnapshotPoint;
 import io.elastickv.embedded.internal.engine.replica.Proposals.Batch;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.raft.Answers;
+import io.elastickv.embedded.internal.raft.ApplyGate;
 import io.elastickv.embedded.internal.raft.CheckpointedReplica;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.GroupCheckpoints;
@@ -111,7 +112,8 @@ public final class HostedReplica implements CheckpointedReplica {
         this.listener = context.listener();
         this.recovery = recovery;
         SnapshotPoint start = recovery.start();
-        this.applier = new Applier(machine, proposals, start, machine.appliedIndex());
+        this.applier =
+                new Applier(machine, new ApplyGate(machine, this::onLoop), proposals, start, machine.appliedIndex());
         this.snapshots = new LogSnapshots(files, machine, applier);
         List<Snapshot> usable = snapshots.stored().stream()
                 .filter(stored -> stored.index() >= log.firstIndex() - 1 && stored.index() <= start.index())
@@ -353,7 +355,7 @@ public final class HostedReplica implements CheckpointedReplica {
             fail("the replica failed", e);
         }
         stepScheduled = false;
-        if (workArrived || applier.hasWork()) {
+        if (workArrived || (applier.hasWork() && !applier.isWaitingForDisk())) {
             // Continue in the next iteration, so that a backlog cannot starve the loop's other tasks.
             loop.executeUnlessEnded(this::scheduleStep);
         }
@@ -361,7 +363,8 @@ public final class HostedReplica implements CheckpointedReplica {
 
     private void applyCommitted(long nowNanos) {
         ConsensusProtocol protocol = raft;
-        if (applier.hasWork()) {
+        machine.checkStorage();
+        if (applier.hasWork() && !applier.isWaitingForDisk()) {
             checkpoints.applied(applier.step());
             raft().applied(applier.index());
         }
@@ -374,6 +377,9 @@ public final class HostedReplica implements CheckpointedReplica {
         recovery.applied(applier.index());
         if (!checkpointRequests.isStateDiscarded()) {
             reads.serve(applier.index());
+        }
+        if (applier.isWaitingForDisk() && !raftStatus.leading()) {
+            reads.redirect(raftStatus.leader());
         }
         // The caller of freeze() has paused new proposals, and is waiting until this leader has applied its whole log.
         // Notify that caller only when no further entries can arrive. For that, the leader must have applied an entry

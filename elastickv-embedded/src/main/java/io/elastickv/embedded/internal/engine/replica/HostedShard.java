@@ -16,7 +16,6 @@ import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
-import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -67,12 +66,7 @@ public final class HostedShard implements LocalShard, AutoCloseable {
      * @throws IllegalStateException if a problem on this machine prevents reading the checkpoints
      */
     public static HostedShard recover(ReplicaContext context) {
-        ShardStateMachine machine = ShardStateMachine.create(
-                GROUP_ID,
-                EPOCH,
-                SlotRanges.of(0, KeySlot.COUNT - 1),
-                context.config().engine(),
-                StorageOptions.DEFAULTS);
+        ShardStateMachine machine = context.stores().newMachine(GROUP_ID, EPOCH, SlotRanges.of(0, KeySlot.COUNT - 1));
         boolean recovered = false;
         try {
             CheckpointDirectory directory = CheckpointDirectory.open(context.files(), context.checkpoints(), GROUP_ID);

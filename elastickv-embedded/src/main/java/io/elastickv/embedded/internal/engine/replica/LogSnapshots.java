@@ -88,6 +88,16 @@ final class LogSnapshots implements GroupSnapshots {
     }
 
     @Override
+    public boolean isOnDisk() {
+        return files.isOnDisk();
+    }
+
+    @Override
+    public boolean areOutdated() {
+        return files.areOutdated();
+    }
+
+    @Override
     public void shareNoFiles() {
         files.shareNoFiles();
     }

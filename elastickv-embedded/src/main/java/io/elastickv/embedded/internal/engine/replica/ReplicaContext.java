@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.engine.replica;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.embedded.internal.node.directory.NodeStores;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.contract.GroupListener;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
  */
 public record ReplicaContext(
         NodeConfig config,
+        NodeStores stores,
         String engineName,
         NodeFiles files,
         Path checkpoints,

@@ -9,6 +9,7 @@ import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.internal.placement.catalog.CatalogStore;
 import io.elastickv.embedded.internal.placement.driver.DriverSettings;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.PeerAddress;
@@ -246,7 +247,12 @@ public record NodeConfig(
     }
 
     /** Returns the configured engine as a constant of the storage package's enum. */
-    public io.elastickv.embedded.internal.storage.engine.StorageKind engine() {
-        return io.elastickv.embedded.internal.storage.engine.StorageKind.valueOf(storage.engine.name());
+    public StorageKind engine() {
+        return storage.engine == StorageEngine.OFF_HEAP ? StorageKind.OFF_HEAP : StorageKind.HEAP;
+    }
+
+    /** Returns whether the shards' entries are on disk. {@link #engine} then applies only to the catalog. */
+    public boolean storesOnDisk() {
+        return storage.engine == StorageEngine.DISK;
     }
 }

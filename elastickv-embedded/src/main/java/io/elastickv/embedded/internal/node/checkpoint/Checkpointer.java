@@ -229,8 +229,18 @@ public final class Checkpointer {
         long needed = 0;
         for (CheckpointedReplica group : all) {
             needed += (long) (policy.retained() * policy.stateRatio() * newestBytes(group.status()));
+            if (group.snapshots().isOnDisk() && hasCoveredEntries(group.status())) {
+                // A follower needs these entries. They are cheaper than a snapshot up to half the size of the state.
+                needed += group.snapshots().liveBytes() / 2;
+            }
         }
         return size > needed;
+    }
+
+    /** Returns whether the log has entries that even the oldest of several checkpoints includes. */
+    private static boolean hasCoveredEntries(ReplicaStatus status) {
+        int last = status.checkpoints().size() - 1;
+        return last > 0 && status.checkpoints().get(last).index() >= status.firstIndex();
     }
 
     private static long newestBytes(ReplicaStatus status) {
@@ -242,9 +252,7 @@ public final class Checkpointer {
         if (status.failed() || status.checkpoints().isEmpty()) {
             return;
         }
-        int last = status.checkpoints().size() - 1;
-        boolean possible = last > 0 && status.checkpoints().get(last).index() >= status.firstIndex();
-        if (possible || pressing || reclaimer.isReclaiming(group.groupId())) {
+        if (hasCoveredEntries(status) || pressing || reclaimer.isReclaiming(group.groupId())) {
             group.loop().executeUnlessEnded(() -> group.compact(pressing));
         }
     }

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.raft.contract.GroupSnapshots;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.StateCapture;
+import io.elastickv.embedded.internal.storage.DiskAccess;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
@@ -55,6 +56,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     private final CheckpointMetrics figures;
     private final LongSupplier nanos;
     private final StateReaders readers;
+    private final SnapshotExport export;
 
     private volatile boolean sound;
     private volatile boolean lastWriteFailed;
@@ -90,6 +92,8 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         this.figures = figures;
         this.nanos = nanos;
         this.readers = new StateReaders(nanos);
+        this.export = new SnapshotExport(
+                machine, directory, this.background, (delay, task) -> fetcher.timer.after(delay, task));
     }
 
     public CheckpointDirectory directory() {
@@ -139,7 +143,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
                     + " shard, have their own checkpoints: "
                     + machine.unsafeChildren());
         }
-        StateCapture held = machine.beginCapture();
+        StateCapture held = machine.beginCheckpoint();
         if (held.index() != index) {
             long heldIndex = held.index();
             held.close();
@@ -211,6 +215,21 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     public long liveBytes() {
         ShardStore store = machine.store();
         return Math.max(0, store.dataBytes()) + ENTRY_OVERHEAD_BYTES * store.size();
+    }
+
+    @Override
+    public boolean isOnDisk() {
+        return machine.usesDisk();
+    }
+
+    @Override
+    public boolean areOutdated() {
+        CheckpointManifest last = directory.lastUsed();
+        DiskAccess disk = machine.store().disk();
+        if (last == null || last.keys() == 0) {
+            return false;
+        }
+        return disk == null ? last.hasDatabase() : !last.hasDatabase() || disk.hasOutdatedCheckpoints();
     }
 
     @Override
@@ -352,14 +371,22 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     Hold hold(long leastIndex, long haveIndex) {
         List<CheckpointManifest> manifests = directory.manifests();
         for (CheckpointManifest manifest : manifests) {
-            if (manifest.index() == haveIndex && haveIndex >= leastIndex) {
+            if (manifest.index() == haveIndex && haveIndex >= leastIndex && !manifest.hasDatabase()) {
                 Hold hold = tryHold(manifest);
                 if (hold != null) {
                     return hold;
                 }
             }
         }
-        return manifests.isEmpty() || manifests.get(0).index() < leastIndex ? null : tryHold(manifests.get(0));
+        if (manifests.isEmpty() || manifests.get(0).index() < leastIndex) {
+            return null;
+        }
+        return manifests.get(0).hasDatabase() ? export.hold(manifests.get(0), leastIndex) : tryHold(manifests.get(0));
+    }
+
+    /** Returns whether a snapshot is being written, which {@link #hold} will return later. */
+    boolean isExporting() {
+        return export.isWriting();
     }
 
     private @Nullable Hold tryHold(CheckpointManifest manifest) {
@@ -378,7 +405,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
 
     @Override
     public long pinnedIndex() {
-        return readers.leastIndex();
+        return Math.min(readers.leastIndex(), export.index());
     }
 
     @Override
@@ -392,6 +419,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
      */
     @Override
     public void close() {
+        export.close();
         if (!background.close(CLOSE_NANOS)) {
             LOG.warn(
                     "{}: a checkpoint is still being written; the replica closes without waiting for it",

@@ -173,6 +173,9 @@ final class SnapshotFetch {
         if (status == SnapshotProtocol.LATER) {
             host.timer.after(LATER_NANOS, this::openAgain);
             synchronized (this) {
+                if (answer.hasRemaining()) {
+                    progressNanos = host.nanos.getAsLong();
+                }
                 if (host.nanos.getAsLong() - progressNanos < ABORT_NANOS) {
                     return;
                 }

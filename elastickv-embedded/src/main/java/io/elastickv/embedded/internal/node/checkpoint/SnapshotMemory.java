@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
-import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.directory.NodeStores;
 import io.elastickv.embedded.internal.placement.plan.model.DataSize;
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom;
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom.Margin;
@@ -53,8 +53,8 @@ public final class SnapshotMemory {
     /** Returns the instance for a node. */
     public static SnapshotMemory of(NodeConfig config) {
         return new SnapshotMemory(
-                MemoryGuard.of(config.name(), config.engine(), config.storage().memoryLimit())::room,
-                MemoryGuard.of(config.name(), config.engine(), null)::room,
+                NodeStores.guard(config, config.storage().memoryLimit())::room,
+                NodeStores.guard(config, null)::room,
                 NEGLIGIBLE);
     }
 

@@ -33,7 +33,10 @@ final class SnapshotProtocol {
 
     static final byte OK = 1;
 
-    /** The source is writing a checkpoint. The receiver should retry shortly. */
+    /**
+     * The source is writing a checkpoint. The receiver should retry shortly. If {@link #OK} follows, the source is
+     * exporting a database, which has no time limit.
+     */
     static final byte LATER = 2;
 
     /** The source cannot read the file. */

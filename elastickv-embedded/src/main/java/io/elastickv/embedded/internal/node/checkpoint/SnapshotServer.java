@@ -133,8 +133,12 @@ public final class SnapshotServer {
         Hold hold = checkpoints.hold(open.leastIndex(), open.haveIndex());
         if (hold == null) {
             checkpoints.readers().waits(from);
-            wanted.accept(open.group());
-            reply(responder, SnapshotProtocol.LATER);
+            if (checkpoints.isExporting()) {
+                responder.reply(new byte[] {SnapshotProtocol.LATER, SnapshotProtocol.OK});
+            } else {
+                wanted.accept(open.group());
+                reply(responder, SnapshotProtocol.LATER);
+            }
             return;
         }
         for (Lease earlier : leases.values()) {
@@ -189,7 +193,7 @@ public final class SnapshotServer {
         try {
             while (bytes.hasRemaining()) {
                 long at = read.offset() + bytes.position();
-                if (lease.checkpoints.directory().readChunk(lease.hold.manifest(), read.file(), at, bytes) < 0) {
+                if (lease.hold.directory().readChunk(lease.hold.manifest(), read.file(), at, bytes) < 0) {
                     throw new IOException("file " + read.file() + " ends before offset " + at);
                 }
             }
@@ -225,7 +229,7 @@ public final class SnapshotServer {
      */
     private void verify(Lease lease) {
         try {
-            lease.checkpoints.directory().verify(lease.hold.manifest());
+            lease.hold.directory().verify(lease.hold.manifest());
         } catch (IOException e) {
             LOG.error(
                     "{}: a local checkpoint is damaged, so a new checkpoint is written; check the disk: {}",

@@ -14,9 +14,10 @@ import java.util.Map;
  * Decides how a node releases the disk space of data that has been deleted (ADR 0008). The {@link Checkpointer} carries
  * out the steps.
  *
- * <p>A replica starts to reclaim disk space in two cases:
+ * <p>A replica starts to reclaim disk space in three cases:
  *
  * <ul>
+ *   <li>The checkpoints have the format of another storage, or keep files that a database has compacted.
  *   <li>The replica's data has shrunk ({@link ShrinkDetector}).
  *   <li>The node's shared log is too large and nearly idle ({@link IdleLogDetector}), and this replica's entries keep
  *       the log from shrinking.
@@ -108,13 +109,15 @@ final class SpaceReclaimer {
                 continue;
             }
             long liveBytes = group.snapshots().liveBytes();
-            totalBytes += liveBytes;
+            totalBytes += group.snapshots().isOnDisk() ? 0 : liveBytes;
             ReplicaStatus status = group.status();
             noteCheckpoints(replica, status.checkpoints());
             if (replica.target > 0 && isReclaimed(status, replica.target)) {
                 replica.target = 0;
             }
-            if (replica.detector.observe(nowNanos, liveBytes) || (replica.target == 0 && pinsLog(group, status))) {
+            if (replica.detector.observe(nowNanos, liveBytes)
+                    || group.snapshots().areOutdated()
+                    || (replica.target == 0 && pinsLog(group, status))) {
                 replica.target = status.appliedIndex();
                 begun = true;
             }
@@ -203,7 +206,9 @@ final class SpaceReclaimer {
             return Step.NONE;
         }
         List<Snapshot> kept = status.checkpoints();
-        if (kept.isEmpty() || kept.get(0).index() < replica.target) {
+        if (kept.isEmpty()
+                || kept.get(0).index() < replica.target
+                || group.snapshots().areOutdated()) {
             // Successive checkpoints can share files, so one damaged file could ruin both. A group's only voter cannot
             // take that risk. It has no other replica to recover from, and it is about to discard the old log entries
             // from which it could rebuild the data. It therefore writes a checkpoint that shares no file with the

@@ -15,7 +15,6 @@ import io.elastickv.embedded.internal.placement.catalog.Member;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
-import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.raft.contract.MembershipCallback;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
@@ -233,10 +232,8 @@ public final class ReplicaChanges {
 
     /** Describes the progress of the snapshot transfer to {@code node}. Returns an empty string if there is none. */
     private static String progressOf(ShardHost host, String node) {
-        List<Snapshot> checkpoints = host.group().status().checkpoints();
-        return host.checkpoints()
-                .readers()
-                .progressOf(node, checkpoints.isEmpty() ? 0 : checkpoints.get(0).bytes());
+
+        return host.checkpoints().readers().progressOf(node, host.checkpoints().liveBytes());
     }
 
     /** Returns whether the data directory of {@code member} was lost. */

@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.raft.log.SyncMode;
 import io.elastickv.embedded.internal.raft.log.error.LogException;
+import io.elastickv.embedded.internal.storage.DiskStorage;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.ArrayList;
@@ -74,6 +75,9 @@ public record NodeDisk(
     public static void checkStorageEngine(NodeConfig config) {
         try {
             config.engine().checkStart();
+            if (config.storesOnDisk()) {
+                DiskStorage.provider();
+            }
         } catch (StorageException e) {
             throw new IllegalStateException(e.getMessage(), e);
         }

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.directory.LeaseMark;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
+import io.elastickv.embedded.internal.node.directory.NodeStores;
 import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.raft.EventLoop;
@@ -22,6 +23,7 @@ import io.elastickv.embedded.internal.routing.ServiceGate;
 import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import io.elastickv.embedded.internal.routing.admission.MemoryLimits;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
@@ -42,6 +44,7 @@ import java.util.function.IntFunction;
  */
 public record NodeParts(
         NodeConfig config,
+        NodeStores stores,
         NodeDirectory directory,
         NodeLog log,
         ClusterChannel channel,
@@ -80,7 +83,7 @@ public record NodeParts(
 
     @Override
     public ShardStateMachine machine(SplitOrigin origin) {
-        return origin.newMachine(config.engine());
+        return stores.newMachine(origin.shard(), origin.epoch(), SlotRanges.of(origin.slots()));
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SplitHost;
+import io.elastickv.embedded.internal.storage.CorruptStoreException;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -127,6 +128,22 @@ public final class ShardFactory {
      *     takes this value from the failed replica, because the acceptance ends when a replica has rejoined its group.
      */
     ShardHost create(Request request, int replicasHere, boolean acceptsLoss) {
+        try {
+            return recover(request, replicasHere, acceptsLoss);
+        } catch (CorruptStoreException e) {
+            LOG.warn(
+                    "node {}: replaying the log found corrupt data, so the checkpoints are verified: {}",
+                    self,
+                    e.getMessage());
+            // The failed attempt has consumed any state from a split.
+            return recover(
+                    new Request(request.origin(), request.memberId(), request.initial(), null),
+                    replicasHere,
+                    acceptsLoss);
+        }
+    }
+
+    private ShardHost recover(Request request, int replicasHere, boolean acceptsLoss) {
         int group = request.origin().shard();
         SplitOffs.Handed handed = request.handed();
         ShardStateMachine machine = handed == null ? parts.machine(request.origin()) : handed.child();

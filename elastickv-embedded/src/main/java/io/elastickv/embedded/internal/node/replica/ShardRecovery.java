@@ -17,6 +17,7 @@ import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SplitHost;
+import io.elastickv.embedded.internal.storage.DiskAccess;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import java.io.IOException;
@@ -377,6 +378,7 @@ public final class ShardRecovery {
             }
             for (LogEntry entry : entries) {
                 if (entry.kind() == EntryKind.COMMAND) {
+                    awaitWriteBuffers();
                     machine.apply(entry.index(), entry.payload());
                 } else {
                     machine.skip(entry.index());
@@ -386,6 +388,13 @@ public final class ShardRecovery {
                 replayed++;
                 replayedBytes += entry.payload().length + ENTRY_OVERHEAD_BYTES;
             }
+        }
+    }
+
+    private void awaitWriteBuffers() {
+        DiskAccess disk = machine.store().disk();
+        if (disk != null) {
+            disk.whenWritable().join();
         }
     }
 

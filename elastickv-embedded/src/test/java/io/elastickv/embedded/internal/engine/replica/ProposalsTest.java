@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.engine.Members;
 import io.elastickv.embedded.internal.engine.SnapshotPoint;
 import io.elastickv.embedded.internal.engine.replica.Proposals.Batch;
 import io.elastickv.embedded.internal.raft.Answers;
+import io.elastickv.embedded.internal.raft.ApplyGate;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback.Refusal;
 import io.elastickv.embedded.internal.raft.contract.StateMachine;
@@ -45,7 +46,8 @@ class ProposalsTest {
             return 0;
         }
     };
-    private final Applier applier = new Applier(machine, proposals, SnapshotPoint.NONE, 0);
+    private final Applier applier =
+            new Applier(machine, new ApplyGate(machine, Runnable::run), proposals, SnapshotPoint.NONE, 0);
 
     private void propose(String name, byte[] command) {
         proposals.add(command, new ProposalCallback() {

@@ -30,7 +30,7 @@ class ReplicaCheckpointsTest {
     private final ReplicaCheckpoints checkpoints = new ReplicaCheckpoints(
             new GroupCheckpoints(0, manual.loop(), snapshots, new Answers(0), List.of(), 0, () -> {}),
             null,
-            new Applier(null, null, SnapshotPoint.NONE, 0),
+            new Applier(null, null, null, SnapshotPoint.NONE, 0),
             () -> {});
     private final CompletableFuture<SnapshotPoint> installed = new CompletableFuture<>();
 

@@ -14,6 +14,7 @@ import io.elastickv.embedded.internal.node.base.NodeConfigs;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.directory.HeldReplicas;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
+import io.elastickv.embedded.internal.node.directory.NodeStores;
 import io.elastickv.embedded.internal.node.directory.ReplicaRecords;
 import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
@@ -120,6 +121,7 @@ final class LocalReplicasTest {
                         log,
                         new NodeParts(
                                 config,
+                                NodeStores.open(config, directory.path()),
                                 directory,
                                 log,
                                 channel,

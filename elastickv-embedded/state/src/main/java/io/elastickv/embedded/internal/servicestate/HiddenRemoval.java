@@ -6,9 +6,12 @@ import io.elastickv.embedded.internal.command.HiddenCommand;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
+import io.elastickv.embedded.internal.storage.CachedReads;
+import io.elastickv.embedded.internal.storage.DiskAccess;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.nio.ByteBuffer;
+import java.util.function.IntToLongFunction;
 
 /**
  * Applies a {@link HiddenCommand}. The constants of this class affect the replicated state, so changing a constant
@@ -68,11 +71,35 @@ public final class HiddenRemoval {
 
     private CommandResult clear(int first, byte space) {
         system.feeds.restart(space);
+        return forSlots(first, space, slot -> clearSlot(slot, space));
+    }
+
+    /** Loads the data that a command will read. May be called from any thread. */
+    public void prefetch(HiddenCommand.ClearSpace clear, DiskAccess disk) {
+        if (CachedReads.areRequired()) {
+            throw new CachedReads.Miss(); // Even cached, the keys are too many to be read twice on an event loop.
+        }
+        long nowMillis = store.logTimeMillis();
+        forSlots(clear.slot(), clear.space(), slot -> {
+            long live = 0;
+            for (KeyInterval keys : store.read(slot, reader -> reader.intervalsOf(clear.space()))) {
+                disk.prepareRemoval(slot, keys);
+                live += store.read(slot, reader -> reader.count(keys) - reader.countExpired(keys, nowMillis));
+            }
+            if (clear.space() == HiddenKeys.VISIBLE) {
+                disk.prepareRemoval(slot, KeyInterval.withPrefix(MarkedKeys.PREFIX));
+            }
+            return live;
+        });
+    }
+
+    /** Runs an action, which returns a slot's number of live keys, on as many slots as one command clears. */
+    private CommandResult forSlots(int first, byte space, IntToLongFunction action) {
         byte[] prefix = space == HiddenKeys.VISIBLE ? new byte[0] : UnsafeBytes.array(HiddenKeys.prefix(space));
         int last = system.entries.lastSlot;
         long work = 0;
         for (int slot = store.nextSlot(first, prefix); slot <= last; slot = store.nextSlot(slot + 1, prefix)) {
-            work += Math.min(MAX_WORK_PER_SLOT, clearSlot(slot, space));
+            work += Math.min(MAX_WORK_PER_SLOT, action.applyAsLong(slot));
             if (work >= MAX_WORK) {
                 return new CommandResult.Cleared(first, slot);
             }

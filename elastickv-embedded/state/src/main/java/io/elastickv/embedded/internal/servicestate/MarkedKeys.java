@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.collection.EvictionMarks;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
+import io.elastickv.embedded.internal.storage.DiskAccess;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.util.List;
@@ -15,7 +16,7 @@ import java.util.List;
  * call the methods.
  */
 final class MarkedKeys {
-    private static final byte[] PREFIX = ReservedKeys.systemPrefix(HiddenKeys.MARK);
+    static final byte[] PREFIX = ReservedKeys.systemPrefix(HiddenKeys.MARK);
 
     private MarkedKeys() {}
 
@@ -52,11 +53,9 @@ final class MarkedKeys {
             return;
         }
         List<byte[]> last = store.read(slot, reader -> reader.keys(keys, true, 1));
-        KeyInterval marks = KeyInterval.withPrefix(PREFIX).atLeast(markBound(slot, keys.from()));
-        byte[] to = keys.to();
         store.beginWrite(slot);
         last.forEach(key -> unmark(store, slot, key));
-        store.removeRange(slot, to == null ? marks : marks.before(markBound(slot, to)));
+        store.removeRange(slot, marksOf(slot, keys));
         store.endWrite(slot);
     }
 
@@ -75,5 +74,21 @@ final class MarkedKeys {
 
     private static boolean hasMarks(ShardStore store, int slot) {
         return store.nextSlot(slot, PREFIX) == slot;
+    }
+
+    /** Loads the data that {@link #unmarkRange} will read. */
+    static void prefetchRange(ShardStore store, DiskAccess disk, int slot, KeyInterval keys) {
+        if (hasMarks(store, slot)) {
+            store.read(slot, reader -> reader.keys(keys, true, 1)).stream()
+                    .filter(EvictionMarks::isMarkable)
+                    .forEach(key -> store.describe(slot, EvictionMarks.markOf(key)));
+            disk.prepareRemoval(slot, marksOf(slot, keys));
+        }
+    }
+
+    private static KeyInterval marksOf(int slot, KeyInterval keys) {
+        KeyInterval marks = KeyInterval.withPrefix(PREFIX).atLeast(markBound(slot, keys.from()));
+        byte[] to = keys.to();
+        return to == null ? marks : marks.before(markBound(slot, to));
     }
 }

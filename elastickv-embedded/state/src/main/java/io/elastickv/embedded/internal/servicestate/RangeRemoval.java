@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.servicestate;
 
 import io.elastickv.embedded.internal.command.field.KeyChange;
+import io.elastickv.embedded.internal.command.field.KeySelector;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.SlotReader;
@@ -34,7 +35,7 @@ final class RangeRemoval {
 
     private static final int BATCH_KEYS = 64;
 
-    private record Removed(byte[] key, KeyChange.Kind kind, byte @Nullable [] previous) {}
+    record Removed(byte[] key, KeyChange.Kind kind, byte @Nullable [] previous) {}
 
     private final ServiceState system;
     private final ShardStore store;
@@ -69,9 +70,7 @@ final class RangeRemoval {
     }
 
     private void inform(History history) {
-        KeyInterval watched = keys.intersect(KeyRanges.selected(history.keys));
-        List<Removed> events = store.<@Nullable List<Removed>>read(
-                slot, reader -> eventsOf(reader, watched, history.keys.previousValues()));
+        List<Removed> events = eventsOf(history.keys);
         if (events == null) {
             system.feeds.restart(history);
             return;
@@ -106,5 +105,12 @@ final class RangeRemoval {
             rest = rest.after(events.get(events.size() - 1).key);
         }
         return events.size() < count ? null : events;
+    }
+
+    /** Reads the events for one watch, or returns null if there are too many. Does not change the shard. */
+    @Nullable
+    List<Removed> eventsOf(KeySelector watch) {
+        KeyInterval watched = keys.intersect(KeyRanges.selected(watch));
+        return store.<@Nullable List<Removed>>read(slot, reader -> eventsOf(reader, watched, watch.previousValues()));
     }
 }

@@ -1,9 +1,11 @@
 package io.elastickv.embedded.internal.servicestate;
 
 import io.elastickv.embedded.internal.command.field.KeyChange;
+import io.elastickv.embedded.internal.command.field.KeySelector;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.lock.state.Leases;
+import io.elastickv.embedded.internal.storage.DiskAccess;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.SlotReader;
 import io.elastickv.embedded.internal.storage.Timed;
@@ -11,6 +13,8 @@ import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import io.elastickv.embedded.internal.transaction.state.Decisions;
 import io.elastickv.embedded.internal.transaction.state.Intents;
 import io.elastickv.embedded.internal.watch.state.Feeds;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -126,5 +130,19 @@ public final class ServiceState {
         feeds.restart();
         keyWaits.forgetAll();
         entries.clearOthers();
+    }
+
+    /** Returns a task that loads the data that {@link #removeRange} will read. Any thread may run the task. */
+    public Runnable readsOfRemoval(int slot, KeyInterval keys, DiskAccess disk) {
+        List<KeySelector> watches = new ArrayList<>();
+        feeds.historiesOf(slot, keys).forEach(history -> watches.add(history.keys));
+        return () -> {
+            if (!keys.isEmpty()) {
+                MarkedKeys.prefetchRange(store, disk, slot, keys);
+                disk.prepareRemoval(slot, keys);
+                RangeRemoval trial = new RangeRemoval(this, store, slot, keys);
+                watches.forEach(trial::eventsOf);
+            }
+        };
     }
 }

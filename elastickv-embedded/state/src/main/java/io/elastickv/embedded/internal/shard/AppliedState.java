@@ -7,8 +7,9 @@ import io.elastickv.embedded.internal.shard.meter.LoadMeter;
 import io.elastickv.embedded.internal.shard.query.QueryExecutor;
 import io.elastickv.embedded.internal.shard.session.SessionLimits;
 import io.elastickv.embedded.internal.shard.session.SessionTable;
-import io.elastickv.embedded.internal.storage.CaptureBound;
 import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.StoreCapture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -136,20 +137,20 @@ public final class AppliedState {
     }
 
     /** Captures the state as of the entry at {@code index}. See {@link ShardStateMachine#beginCapture()}. */
-    StateCapture beginCapture(long index, CaptureBound bound) {
+    StateCapture beginCapture(long index, Function<ShardStore, StoreCapture> capture) {
         system.flush();
         return new StateCapture(
                 index,
                 epoch,
                 owned,
-                store.beginCapture(bound),
+                capture.apply(store),
                 sessions.capture(),
                 sessions.limitsOfLog(),
                 arriving,
                 copy,
                 versionOffset,
                 given == null ? null : given.slots(),
-                given == null ? null : given.store().beginCapture(bound));
+                given == null ? null : capture.apply(given.store()));
     }
 
     boolean isCapturing() {

@@ -82,7 +82,7 @@ final class ChunkReceiver {
         PartialCopy copy = present.copy();
         if (copy != null) {
             present.setCopy(null);
-            machine.discard(present.store.split(copy.id().first()), "an unfinished copy of slots was deleted");
+            machine.discard(present.store.discardFrom(copy.id().first()), "an unfinished copy of slots was deleted");
         }
     }
 

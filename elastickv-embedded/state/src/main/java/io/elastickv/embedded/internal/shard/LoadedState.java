@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.shard;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.shard.journal.TrackedStore;
 import io.elastickv.embedded.internal.shard.meter.LoadMeter;
+import io.elastickv.embedded.internal.storage.CaptureBound;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
@@ -66,6 +67,23 @@ public final class LoadedState implements AutoCloseable {
         state.setCopy(remembered.copy());
         directory.markInstalled(manifest);
         return state;
+    }
+
+    /** Opens a view of the state, from which a checkpoint in the format of snapshots can be written. */
+    public StateCapture capture() {
+        CaptureBound unchanging = new CaptureBound(0, 0);
+        return new StateCapture(
+                index(),
+                manifest.epoch(),
+                ownedIn(manifest),
+                store.beginCapture(unchanging),
+                remembered.sessions().capture(),
+                remembered.sessions().limitsOfLog(),
+                remembered.arriving(),
+                remembered.copy(),
+                manifest.versionOffset(),
+                manifest.given(),
+                given == null ? null : given.beginCapture(unchanging));
     }
 
     /** Returns the slots that the shard owns according to {@code manifest}. */

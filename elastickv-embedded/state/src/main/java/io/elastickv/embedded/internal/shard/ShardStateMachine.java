@@ -32,6 +32,7 @@ import io.elastickv.embedded.internal.storage.memory.MemoryStore;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -308,7 +309,12 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      * entry that is modified, and fails if these old versions need more memory than {@code bound} allows.
      */
     public StateCapture beginCapture(CaptureBound bound) {
-        return completeState().beginCapture(appliedIndex.getPlain(), bound);
+        return completeState().beginCapture(appliedIndex.getPlain(), store -> store.beginCapture(bound));
+    }
+
+    /** Like {@link #beginCapture()}, for the replica's own checkpoint. See {@link ShardStore#beginCheckpoint}. */
+    public StateCapture beginCheckpoint() {
+        return completeState().beginCapture(appliedIndex.getPlain(), store -> store.beginCheckpoint(captureBound));
     }
 
     /**
@@ -583,19 +589,19 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         }
     }
 
-    /**
-     * Returns false if a query for individual keys would have to wait for a disk, and must therefore not run on an
-     * event loop. See {@link ShardStore#isInMemory}. May be called from any thread.
-     */
-    public boolean isInMemory(Query query) {
-        ShardStore store = state.store;
-        if (query instanceof Query.Get get) {
-            return store.isInMemory(get.key());
-        }
-        if (query instanceof Query.Describe describe) {
-            return store.isInMemory(describe.key());
-        }
-        return !(query instanceof Query.GetMany many) || many.keys().stream().allMatch(store::isInMemory);
+    @Override
+    public boolean usesDisk() {
+        return state.store.disk() != null;
+    }
+
+    @Override
+    public @Nullable CompletableFuture<?> prepare(byte[] envelope, Supplier<List<byte[]>> following) {
+        return Prefetch.beforeApplying(state, envelope, following);
+    }
+
+    @Override
+    public void checkStorage() {
+        state.store.checkKept(-1);
     }
 
     /** Returns the state of watches, locks and transactions. Use it only on the apply thread, between commands. */

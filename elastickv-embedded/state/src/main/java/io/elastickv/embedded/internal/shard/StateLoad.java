@@ -11,6 +11,7 @@ import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointSink;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -105,7 +106,7 @@ public final class StateLoad implements AutoCloseable {
         PartialCopy copy = contents.copy();
         if (copy != null && copy.id().last() < KeySlot.COUNT - 1) {
             kept.beginCommand(manifest.index());
-            kept.split(copy.id().last() + 1).close();
+            kept.discardFrom(copy.id().last() + 1).close();
         }
         return new LoadedState(directory, manifest, kept, away, contents);
     }
@@ -134,13 +135,18 @@ public final class StateLoad implements AutoCloseable {
         }
 
         @Override
+        public void database(CheckpointFile file, CheckpointInput in, Path attachment) throws IOException {
+            entries.addDatabase(in, attachment);
+        }
+
+        @Override
         public void sessions(CheckpointFile file, CheckpointInput in) throws IOException {
             remembered = SessionsPart.read(in, manifest.sessionsVersion(), limits);
         }
 
         @Override
         public void endOfFile(CheckpointFile file, CheckpointInput in) throws IOException {
-            if (file.kind() == CheckpointFile.Kind.BUCKET) {
+            if (file.kind() != CheckpointFile.Kind.SESSIONS) {
                 entries.end(in);
             }
         }

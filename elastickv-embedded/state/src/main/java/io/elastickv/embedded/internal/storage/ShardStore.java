@@ -90,6 +90,11 @@ public interface ShardStore extends AutoCloseable {
      */
     ShardStore split(int slot);
 
+    /** Like {@link #split}, for slots that are no longer needed. The caller may only close the result. */
+    default ShardStore discardFrom(int slot) {
+        return split(slot);
+    }
+
     /**
      * Hands all slots to a new store whose range extends to {@code newLast}, without copying their entries. This store
      * must not be used or closed afterwards.
@@ -111,6 +116,11 @@ public interface ShardStore extends AutoCloseable {
      * @throws IllegalStateException if the previous snapshot is still open
      */
     StoreCapture beginCapture(CaptureBound bound);
+
+    /** Like {@link #beginCapture}, but the parts may have a format that only this kind of store can use. */
+    default StoreCapture beginCheckpoint(CaptureBound bound) {
+        return beginCapture(bound);
+    }
 
     /** Returns whether a snapshot is open. */
     boolean isCapturing();
@@ -147,13 +157,9 @@ public interface ShardStore extends AutoCloseable {
         return this.<@Nullable EntryInfo>read(slot, reader -> reader.describe(key));
     }
 
-    /**
-     * Returns whether a read of a key can be answered from memory. If the result is false, the read is moved from the
-     * event loop to a thread that may wait for the disk. A store that keeps all entries in memory need not override
-     * this method.
-     */
-    default boolean isInMemory(byte[] key) {
-        return true;
+    /** Returns the operations that keep disk access off the event loop, or null if all entries are in memory. */
+    default @Nullable DiskAccess disk() {
+        return null;
     }
 
     /** Returns the log time in milliseconds since 1970. */
@@ -182,8 +188,9 @@ public interface ShardStore extends AutoCloseable {
      *
      * @return null if the store has no index for this map at present, so that the caller must merge the slots
      */
-    @Nullable
-    List<byte[]> orderedKeys(KeyInterval interval, boolean reverse, int limit);
+    default @Nullable List<byte[]> orderedKeys(KeyInterval interval, boolean reverse, int limit) {
+        return null;
+    }
 
     /** Returns up to {@code limit} keys with a prefix from a range of slots, ordered by slot and then by key. */
     default List<byte[]> keys(int first, int last, byte[] prefix, int limit) {
@@ -253,10 +260,14 @@ public interface ShardStore extends AutoCloseable {
     long dataBytes();
 
     /** Returns the approximate memory usage of the ordered indexes in bytes. */
-    long indexBytes();
+    default long indexBytes() {
+        return 0;
+    }
 
     /** Returns the off-heap memory that is reserved for entries in bytes. Only part of that memory may be resident. */
-    long offHeapBytes();
+    default long offHeapBytes() {
+        return 0;
+    }
 
     // ---- Upkeep. ----
 
@@ -266,12 +277,16 @@ public interface ShardStore extends AutoCloseable {
      *
      * @return false if there was nothing to do
      */
-    boolean maintain();
+    default boolean maintain() {
+        return false;
+    }
 
     /** Returns whether {@link #maintain} may have work to do. Does not block. May be called from any thread. */
-    boolean needsMaintenance();
+    default boolean needsMaintenance() {
+        return false;
+    }
 
-    /** Looks for memory that deleted entries have left unused, and schedules its release for {@link #maintain}. */
+    /** Looks for space that deleted entries have left unused, and schedules its release. Call it every few seconds. */
     void compact();
 
     /**
@@ -280,12 +295,14 @@ public interface ShardStore extends AutoCloseable {
      *
      * @param memoryUse the used fraction of the node's memory
      */
-    void reviewIndexes(double memoryUse);
+    default void reviewIndexes(double memoryUse) {}
 
     /**
      * Returns whether any map has an index, even an incomplete index. Does not block. May be called from any thread.
      */
-    boolean hasIndexes();
+    default boolean hasIndexes() {
+        return false;
+    }
 
     /** Frees all entries. No command may be applied afterwards. Idempotent. */
     @Override

@@ -17,9 +17,19 @@ public interface SlotReader {
 
     /**
      * Returns how many times the slot has changed. A result of 0 implies that the slot is empty. To check that a slot
-     * has not changed between two reads, compare both this count and the identity of the {@code SlotReader} object.
+     * has not changed between two reads, compare both this count and {@link #identity}.
      */
     long changeCount();
+
+    /** Returns the object whose changes {@link #changeCount} counts. */
+    default Object identity() {
+        return this;
+    }
+
+    /** Returns false if the slot has changed since this view was opened. Only a store on disk allows such changes. */
+    default boolean isCurrent() {
+        return true;
+    }
 
     /** Returns the entry of a key, or null if the slot has no such key. */
     @Nullable
@@ -35,7 +45,10 @@ public interface SlotReader {
      */
     List<byte[]> keys(KeyInterval interval, boolean reverse, int limit);
 
-    /** Returns the number of keys in an interval, including expired keys. Takes O(log n) time. */
+    /**
+     * Returns the number of keys in an interval, including expired keys. Takes O(log n) time in memory. A store on disk
+     * may visit each key.
+     */
     long count(KeyInterval interval);
 
     /**

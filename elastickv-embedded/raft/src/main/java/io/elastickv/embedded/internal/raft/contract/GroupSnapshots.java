@@ -35,6 +35,16 @@ public interface GroupSnapshots {
      */
     long liveBytes();
 
+    /** Returns whether the state is on disk, so that a checkpoint is much cheaper than a snapshot for another node. */
+    default boolean isOnDisk() {
+        return false;
+    }
+
+    /** Returns whether the checkpoints should be replaced even if the state has not changed. Does not block. */
+    default boolean areOutdated() {
+        return false;
+    }
+
     /**
      * Makes the next checkpoint write all its files instead of reusing earlier files. May be called from any thread.
      */

@@ -1,5 +1,10 @@
 package io.elastickv.embedded.internal.raft.contract;
 
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
 /** The state machine to which a replica applies committed commands. */
 public interface StateMachine {
 
@@ -21,4 +26,24 @@ public interface StateMachine {
      * event loop.
      */
     long logTimeMillis();
+
+    /**
+     * Returns whether {@link #apply} could wait for a disk unless the command has been {@linkplain #prepare prepared}.
+     */
+    default boolean usesDisk() {
+        return false;
+    }
+
+    /**
+     * Starts to load the data that the next command needs. Called on the group's event loop, and does not block.
+     *
+     * @param following supplies some of the later commands, whose data may be loaded at the same time
+     * @return null if the command can be applied now, and otherwise a future that completes when it can
+     */
+    default @Nullable CompletableFuture<?> prepare(byte[] payload, Supplier<List<byte[]>> following) {
+        return null;
+    }
+
+    /** Throws an exception if another thread has found the state to be unreadable. The exception stops the replica. */
+    default void checkStorage() {}
 }

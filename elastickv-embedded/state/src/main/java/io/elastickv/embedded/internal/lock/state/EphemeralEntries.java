@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.CoordinationCommand;
 import io.elastickv.embedded.internal.command.CoordinationResult;
 import io.elastickv.embedded.internal.command.field.Precondition;
+import io.elastickv.embedded.internal.command.field.SlotNumber;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.lock.state.StoredTicket.State;
 import io.elastickv.embedded.internal.servicestate.SystemEntries;
@@ -133,5 +134,32 @@ final class EphemeralEntries {
         orphans.values().stream()
                 .filter(orphan -> intents.blocker(orphan.name(), true, clockMillis) == null)
                 .forEach(orphan -> slots.accept(orphan.slot()));
+    }
+
+    /** See {@link Leases#ordinaryKeysOf}. */
+    List<byte[]> keysOf(CoordinationCommand command) {
+        Stream<StoredTicket> tickets = Stream.empty();
+        if (command instanceof CoordinationCommand.PutEphemeral put) {
+            return List.of(put.key());
+        } else if (command instanceof CoordinationCommand.Release release) {
+            tickets = Stream.ofNullable(sessions.ticket(release.session(), release.slot(), release.ticket()));
+        } else if (command instanceof CoordinationCommand.Renew renew) {
+            tickets = ticketsOf(renew.session(), renew.tickets());
+        } else if (command instanceof CoordinationCommand.EndSession end) {
+            tickets = ticketsOf(end.session(), end.records());
+        } else if (command instanceof CoordinationCommand.Settle) {
+            tickets = orphans.values().stream();
+        }
+        return tickets.filter(ticket -> ticket.state() == State.EPHEMERAL || ticket.state() == State.ORPHANED)
+                .map(StoredTicket::name)
+                .toList();
+    }
+
+    private Stream<StoredTicket> ticketsOf(long session, List<SlotNumber> slots) {
+        return slots.stream()
+                .map(SlotNumber::slot)
+                .distinct()
+                .flatMap(slot -> Stream.ofNullable(sessions.record(session, slot)))
+                .flatMap(record -> record.tickets.values().stream());
     }
 }

@@ -113,6 +113,11 @@ public final class Leases {
         return ephemeral.keys();
     }
 
+    /** Returns the ordinary keys that a command may read or write. */
+    public List<byte[]> ordinaryKeysOf(CoordinationCommand command) {
+        return ephemeral.keysOf(command);
+    }
+
     /**
      * Applies a command.
      *

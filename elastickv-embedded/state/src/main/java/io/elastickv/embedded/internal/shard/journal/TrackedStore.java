@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.storage.CaptureBound;
+import io.elastickv.embedded.internal.storage.DiskAccess;
 import io.elastickv.embedded.internal.storage.ScanResult;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.SlotReader;
@@ -263,8 +264,18 @@ public final class TrackedStore implements ShardStore {
     }
 
     @Override
-    public boolean isInMemory(byte[] key) {
-        return store.isInMemory(key);
+    public @Nullable DiskAccess disk() {
+        return store.disk();
+    }
+
+    @Override
+    public ShardStore discardFrom(int slot) {
+        return store.discardFrom(slot);
+    }
+
+    @Override
+    public StoreCapture beginCheckpoint(CaptureBound bound) {
+        return store.beginCheckpoint(bound);
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.elastickv.embedded.internal.shard.AppliedState;
 import io.elastickv.embedded.internal.shard.RangeConditions;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.meter.LoadMeter;
+import io.elastickv.embedded.internal.storage.CachedReads;
 import io.elastickv.embedded.internal.storage.SlotReader;
 import io.elastickv.embedded.internal.storage.Timed;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
@@ -59,7 +60,7 @@ public final class LocalSlot {
     private final ShardStateMachine replica;
     private final int slot;
 
-    private @Nullable SlotReader lastReader;
+    private @Nullable Object lastIdentity;
     private long lastChangeCount = -1;
 
     /**
@@ -97,11 +98,14 @@ public final class LocalSlot {
             return null;
         }
         try {
-            return state.store.<@Nullable Result>read(
+            return CachedReads.<@Nullable Result>call(() -> state.store.<@Nullable Result>read(
                     slot,
                     reader -> isUnchanged(reader) || confirm(reader, earlier.get(), clockMillis)
                             ? read(reader, keys, page, state.meter)
-                            : null);
+                            : null));
+        } catch (CachedReads.Miss e) {
+            lastChangeCount = -1; // The earlier reads may not have been confirmed.
+            return null;
         } catch (StorageException e) {
             LOG.debug("slot {} can no longer be read from the local replica", slot, e);
             return null;
@@ -111,7 +115,7 @@ public final class LocalSlot {
     /** A slot without changes is empty, whichever object represents it. */
     @SuppressWarnings("ReferenceEquality")
     private boolean isUnchanged(SlotReader reader) {
-        return reader.changeCount() == lastChangeCount && (reader == lastReader || lastChangeCount == 0);
+        return reader.changeCount() == lastChangeCount && (reader.identity() == lastIdentity || lastChangeCount == 0);
     }
 
     /**
@@ -119,7 +123,7 @@ public final class LocalSlot {
      * valid in that state.
      */
     private boolean confirm(SlotReader reader, List<Command.Requirement> earlier, long clockMillis) {
-        lastReader = reader;
+        lastIdentity = reader.identity();
         lastChangeCount = reader.changeCount();
         snapshotMillis = Math.max(snapshotMillis, Math.max(clockMillis, reader.logTimeMillis()));
         for (Command.Requirement read : earlier) {

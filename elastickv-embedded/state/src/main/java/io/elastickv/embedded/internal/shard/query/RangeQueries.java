@@ -58,7 +58,10 @@ public final class RangeQueries {
         QueryResult result;
         if (query instanceof RangeQuery.InSlot inSlot) {
             RangeQueries queries = new RangeQueries(state, range, readTimeMillis);
-            result = state.store.read(query.slot(), reader -> queries.answer(reader, inSlot));
+            do {
+                result = state.store.<@Nullable QueryResult>read(
+                        query.slot(), reader -> queries.answerIfCurrent(reader, inSlot));
+            } while (result == null);
         } else if (query instanceof RangeQuery.MapPage page) {
             result = new MapRangeQueries(state, range, readTimeMillis).page(page);
         } else {
@@ -151,5 +154,19 @@ public final class RangeQueries {
         Blocker blocker =
                 state.system.intents.blocker(slot, keys, false, Math.max(readTimeMillis, state.store.logTimeMillis()));
         return blocker == null ? null : new QueryResult.Blocked(blocker);
+    }
+
+    /**
+     * Answers a query, or returns null if the query needs a newer view. While a store reads from its disk, a prepared
+     * transaction can write its keys and release its locks. The view would then have the old values, and no lock would
+     * reveal that. So the locks are also checked while the view is still current.
+     */
+    private @Nullable QueryResult answerIfCurrent(SlotReader reader, RangeQuery.InSlot query) {
+        QueryResult blockedAtFirst = state.store.disk() == null ? null : blocked(query.slot(), range);
+        if (!reader.isCurrent()) {
+            return null;
+        }
+        QueryResult result = answer(reader, query);
+        return blockedAtFirst == null || reader.isCurrent() ? result : blockedAtFirst;
     }
 }

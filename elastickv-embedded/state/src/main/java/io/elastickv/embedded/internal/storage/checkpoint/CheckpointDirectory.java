@@ -33,6 +33,9 @@ public final class CheckpointDirectory {
         /** Returns the manifest of the protected checkpoint. */
         CheckpointManifest manifest();
 
+        /** Returns the directory that contains the checkpoint. */
+        CheckpointDirectory directory();
+
         /**
          * Releases the files, so that the next call of {@link CheckpointDirectory#retain} may delete them. This method
          * is idempotent and performs no I/O.
@@ -170,6 +173,8 @@ public final class CheckpointDirectory {
             CheckpointInput in = new CheckpointInput(opened, path.toString(), groupId, wanted);
             if (wanted.kind() == CheckpointFile.Kind.BUCKET) {
                 in.readEntries(sink);
+            } else if (wanted.kind() == CheckpointFile.Kind.DATABASE) {
+                sink.database(wanted, in, CheckpointFile.attachmentOf(path));
             } else {
                 sink.sessions(wanted, in);
             }
@@ -189,6 +194,11 @@ public final class CheckpointDirectory {
      */
     public void markInstalled(CheckpointManifest manifest) {
         inventory.trust(manifest);
+    }
+
+    /** Returns the checkpoint that the replica has written or loaded last, or null. Does not block. */
+    public @Nullable CheckpointManifest lastUsed() {
+        return inventory.lastTrusted();
     }
 
     /**
@@ -252,6 +262,11 @@ public final class CheckpointDirectory {
         }
         AtomicBoolean held = new AtomicBoolean(true);
         return new Hold() {
+            @Override
+            public CheckpointDirectory directory() {
+                return CheckpointDirectory.this;
+            }
+
             @Override
             public CheckpointManifest manifest() {
                 return manifest;

@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.storage.checkpoint;
 
+import java.nio.file.Path;
+
 /**
  * The description of one data file in a checkpoint's manifest.
  *
@@ -37,13 +39,16 @@ public record CheckpointFile(
 
     /** The type of a data file's contents. */
     public enum Kind {
+        /** A file that describes the database of a store on disk. The database itself is in the file's attachment. */
+        DATABASE(3, ".database"),
+
         /** A file that contains the entries of one bucket. */
         BUCKET(1, ".bucket"),
         /** A file that contains the client sessions, which let a shard recognize retried requests. */
         SESSIONS(2, ".sessions");
 
         final int code;
-        final String suffix;
+        public final String suffix;
 
         Kind(int code, String suffix) {
             this.code = code;
@@ -58,6 +63,11 @@ public record CheckpointFile(
 
     static String name(Kind kind, long number) {
         return String.format("%016x", number) + kind.suffix;
+    }
+
+    /** Returns the directory that belongs to a data file of the kind {@link Kind#DATABASE}. */
+    static Path attachmentOf(Path file) {
+        return file.resolveSibling(file.getFileName() + CheckpointFormat.ATTACHMENT_SUFFIX);
     }
 
     CheckpointFile withNumber(long other) {

@@ -23,6 +23,10 @@ public final class CheckpointFormat {
     /** The ASCII bytes "EKVCKS", followed by CR and LF. */
     static final long SESSIONS_MAGIC = 0x454B56434B530D0AL;
 
+    /** The ASCII bytes "EKVCKD", followed by CR and LF. */
+    static final long DATABASE_MAGIC = 0x454B56434B440D0AL;
+
+    static final String ATTACHMENT_SUFFIX = "-files";
     static final String MANIFEST_SUFFIX = ".manifest";
     static final String TEMPORARY_SUFFIX = ".tmp";
 
@@ -53,7 +57,11 @@ public final class CheckpointFormat {
     private CheckpointFormat() {}
 
     static long magicOf(CheckpointFile.Kind kind) {
-        return kind == CheckpointFile.Kind.BUCKET ? BUCKET_MAGIC : SESSIONS_MAGIC;
+        return switch (kind) {
+            case DATABASE -> DATABASE_MAGIC;
+            case BUCKET -> BUCKET_MAGIC;
+            case SESSIONS -> SESSIONS_MAGIC;
+        };
     }
 
     static String manifestName(long index) {

@@ -64,6 +64,7 @@ final class CheckpointInventory {
      */
     private final Map<Long, HoldCount> holds = new HashMap<>();
 
+    private volatile @Nullable CheckpointManifest lastTrusted;
     private long lastNumber;
     private boolean writing;
 
@@ -84,8 +85,8 @@ final class CheckpointInventory {
                 removed = true;
             } else if (name.endsWith(CheckpointFormat.MANIFEST_SUFFIX)) {
                 openManifest(name);
-            } else if (isDataFile(name)) {
-                dataFiles.put(name, numberOf(name));
+            } else if (isDataFile(ownerOf(name))) {
+                dataFiles.put(ownerOf(name), numberOf(name));
                 lastNumber = Math.max(lastNumber, numberOf(name));
             } else {
                 LOG.warn("ignoring {} because it is not a checkpoint file", directory.resolve(name));
@@ -221,6 +222,12 @@ final class CheckpointInventory {
     /** Lets later checkpoints reuse the files of a checkpoint. Takes no lock, so an event loop may call it. */
     void trust(CheckpointManifest manifest) {
         manifest.files().forEach(file -> trusted.add(file.number()));
+        lastTrusted = manifest;
+    }
+
+    @Nullable
+    CheckpointManifest lastTrusted() {
+        return lastTrusted;
     }
 
     /** Registers the start of a checkpoint write. Returns the newest existing checkpoint, or null if there is none. */
@@ -275,9 +282,11 @@ final class CheckpointInventory {
      */
     synchronized CheckpointManifest publish(CheckpointManifest manifest) throws IOException {
         CheckpointManifest existing = manifests.get(manifest.index());
-        if (existing != null) {
-            return existing;
-        }
+        return existing != null ? existing : publishOrReplace(manifest);
+    }
+
+    /** Like {@link #publish}, but atomically replaces an existing checkpoint at the same index. */
+    synchronized CheckpointManifest publishOrReplace(CheckpointManifest manifest) throws IOException {
         Path temporary = directory.resolve(String.format("%016x", newNumber()) + CheckpointFormat.TEMPORARY_SUFFIX);
         byte[] bytes = manifest.encode();
         try {
@@ -321,9 +330,7 @@ final class CheckpointInventory {
      */
     private boolean deleteQuietly(Path file) {
         try {
-            if (files.exists(file)) {
-                files.delete(file);
-            }
+            deleteWithAttachment(file);
             return true;
         } catch (IOException e) {
             LOG.debug("could not delete {}; the file stays until a later cleanup", file, e);
@@ -420,10 +427,7 @@ final class CheckpointInventory {
         unneeded.removeAll(needed);
         unneeded.sort(Comparator.naturalOrder());
         for (String name : unneeded) {
-            Path path = directory.resolve(name);
-            if (files.exists(path)) {
-                files.delete(path);
-            }
+            deleteWithAttachment(directory.resolve(name));
             trusted.remove(dataFiles.remove(name));
         }
         return !unneeded.isEmpty();
@@ -444,7 +448,7 @@ final class CheckpointInventory {
                 manifestsDeleted = true;
                 files.forceDirectory(directory);
             }
-            files.delete(directory.resolve(name));
+            deleteWithAttachment(directory.resolve(ownerOf(name)));
         }
         manifests.clear();
         damagedManifests.clear();
@@ -454,6 +458,26 @@ final class CheckpointInventory {
         if (parent != null) {
             files.forceDirectory(parent);
         }
+    }
+
+    private void deleteWithAttachment(Path file) throws IOException {
+        Path attachment = CheckpointFile.attachmentOf(file);
+        if (file.toString().endsWith(CheckpointFile.Kind.DATABASE.suffix) && files.exists(attachment)) {
+            for (String name : files.list(attachment)) {
+                files.delete(attachment.resolve(name));
+            }
+            files.delete(attachment);
+        }
+        if (files.exists(file)) {
+            files.delete(file);
+        }
+    }
+
+    /** Returns the name of the data file to which an attachment belongs. Any other name is returned unchanged. */
+    private static String ownerOf(String name) {
+        return name.endsWith(CheckpointFile.Kind.DATABASE.suffix + CheckpointFormat.ATTACHMENT_SUFFIX)
+                ? name.substring(0, name.length() - CheckpointFormat.ATTACHMENT_SUFFIX.length())
+                : name;
     }
 
     private static boolean isDataFile(String name) {

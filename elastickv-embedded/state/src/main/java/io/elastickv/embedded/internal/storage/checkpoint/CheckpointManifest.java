@@ -59,6 +59,9 @@ public record CheckpointManifest(
      */
     private static final int SESSIONS_VERSION = 3;
 
+    /** The format version that allows files of the kind {@link CheckpointFile.Kind#DATABASE}. */
+    private static final int DATABASE_VERSION = 4;
+
     /** The size of the field that {@link #SESSIONS_VERSION} adds. */
     private static final int SESSIONS_BYTES = 4;
 
@@ -131,7 +134,7 @@ public record CheckpointManifest(
             if (file.length() < 0 || file.keys() < 0 || file.lastChange() < 0 || file.lastChange() > index) {
                 throw new IllegalArgumentException("invalid file description " + file);
             }
-            if (file.kind() != CheckpointFile.Kind.BUCKET) {
+            if (file.kind() == CheckpointFile.Kind.SESSIONS) {
                 sessionsFiles++;
                 continue;
             }
@@ -154,6 +157,11 @@ public record CheckpointManifest(
             sum += file.length();
         }
         return sum;
+    }
+
+    /** Returns whether entries are in a database. Such a checkpoint cannot be sent to another node. */
+    public boolean hasDatabase() {
+        return files.stream().anyMatch(file -> file.kind() == CheckpointFile.Kind.DATABASE);
     }
 
     String name() {
@@ -202,6 +210,9 @@ public record CheckpointManifest(
      * whenever possible.
      */
     private int version() {
+        if (hasDatabase()) {
+            return DATABASE_VERSION;
+        }
         if (sessionsVersion > 1) {
             return SESSIONS_VERSION;
         }
@@ -240,12 +251,12 @@ public record CheckpointManifest(
         int crcOffset = bytes.length - Integer.BYTES;
         boolean checksumMatches = in.getInt(crcOffset) == crc(bytes, crcOffset);
         int version = in.getInt();
-        if (version < CheckpointFormat.VERSION || version > SESSIONS_VERSION) {
+        if (version < CheckpointFormat.VERSION || version > DATABASE_VERSION) {
             throw new MalformedCheckpointException(
                     Long.BYTES,
                     "the manifest has format version " + Integer.toUnsignedString(version)
                             + ", but the supported versions are " + CheckpointFormat.VERSION + " to "
-                            + SESSIONS_VERSION,
+                            + DATABASE_VERSION,
                     checksumMatches);
         }
         int size = in.getInt();

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.storage.checkpoint;
 
 import java.io.IOException;
+import java.nio.file.Path;
 
 /**
  * Receives the data that is read from a checkpoint. Several threads may call a sink concurrently, each for a different
@@ -27,4 +28,11 @@ public interface CheckpointSink {
      * throw an exception created by {@link CheckpointInput#damaged}.
      */
     default void endOfFile(CheckpointFile file, CheckpointInput in) throws IOException {}
+
+    /** Reads a file that describes the database in {@code attachment}. Must read {@code in} to its end. */
+    default void database(CheckpointFile file, CheckpointInput in, Path attachment) throws IOException {
+        while (in.hasMore()) {
+            in.getByte();
+        }
+    }
 }

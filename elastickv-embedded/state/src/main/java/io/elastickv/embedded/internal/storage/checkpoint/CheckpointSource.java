@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.storage.checkpoint;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -80,6 +81,11 @@ public interface CheckpointSource {
         default boolean stepEntries(EntrySink sink) throws IOException {
             throw new IllegalStateException("a part of kind " + kind() + " has no entries");
         }
+
+        /**
+         * Creates the directory with the synced files of a {@link CheckpointFile.Kind#DATABASE}, before the first step.
+         */
+        default void attach(Path attachment) throws IOException {}
 
         /** Releases this part, so that the capture can stop preserving the part's data. */
         void release();

@@ -34,6 +34,13 @@ public final class CheckpointWrite {
     private @Nullable CheckpointOutput output;
     private long number;
     private @Nullable CheckpointManifest manifest;
+
+    /**
+     * Whether the new checkpoint replaces a checkpoint of the same state. A replica does that after a change of its
+     * storage, and to release the files that its database has compacted.
+     */
+    private boolean replaces;
+
     private boolean started;
     private boolean ended;
 
@@ -99,14 +106,17 @@ public final class CheckpointWrite {
         inventory.ensureDirectory();
         CheckpointManifest newest = inventory.beginWrite(source.index());
         started = true;
-        if (newest != null && newest.index() == source.index()) {
+        boolean involvesDatabase = (newest != null && newest.hasDatabase())
+                || source.parts().stream().anyMatch(part -> part.kind() == CheckpointFile.Kind.DATABASE);
+        replaces = involvesDatabase && newest != null && newest.index() == source.index();
+        if (!replaces && newest != null && newest.index() == source.index()) {
             source.parts().forEach(CheckpointSource.Part::release);
             manifest = newest;
             return false;
         }
         List<CheckpointSource.Part> changed = new ArrayList<>();
         for (CheckpointSource.Part part : source.parts()) {
-            CheckpointFile reusable = newest == null ? null : findReusableFile(newest, part);
+            CheckpointFile reusable = newest == null || involvesDatabase ? null : findReusableFile(newest, part);
             if (reusable == null) {
                 changed.add(0, part); // step() takes the parts from the end of the list.
             } else {
@@ -136,6 +146,7 @@ public final class CheckpointWrite {
         String name = CheckpointFile.name(part.kind(), number);
         inventory.addUnfinished(name, number);
         createdFileNames.add(name);
+        part.attach(CheckpointFile.attachmentOf(directory.resolve(name)));
         NodeFile opened = files.openForWriting(directory.resolve(name));
         file = opened;
         output = new CheckpointOutput(opened, buffer, groupId, source.index(), part);
@@ -151,7 +162,7 @@ public final class CheckpointWrite {
     private void publish() throws IOException {
         completedFiles.sort(Comparator.comparing(CheckpointFile::kind, Comparator.reverseOrder())
                 .thenComparing(written -> written.slots().first()));
-        manifest = inventory.publish(new CheckpointManifest(
+        CheckpointManifest complete = new CheckpointManifest(
                 groupId,
                 source.index(),
                 term,
@@ -163,7 +174,8 @@ public final class CheckpointWrite {
                 completedFiles,
                 source.versionOffset(),
                 source.given(),
-                source.sessionsVersion()));
+                source.sessionsVersion());
+        manifest = replaces ? inventory.publishOrReplace(complete) : inventory.publish(complete);
         // A snapshot from another replica may have been stored at the same log index while these files were being
         // written. In that case, inventory.publish() has returned that snapshot's checkpoint, which is used instead.
         // Mark the files as reusable for later checkpoints only if they are the ones written here.

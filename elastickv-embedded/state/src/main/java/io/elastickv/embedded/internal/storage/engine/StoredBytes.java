@@ -6,12 +6,13 @@ import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Counts the bytes that are stored in one kind of memory, either on or off the heap. The count covers the whole JVM,
- * because all nodes in a JVM share its memory. This class is thread-safe.
+ * Counts the bytes that are stored on the heap, off the heap or on disk. The count covers the whole JVM, because all
+ * nodes in a JVM share its memory. This class is thread-safe.
  */
 public final class StoredBytes {
     public static final StoredBytes HEAP = new StoredBytes();
     public static final StoredBytes OFF_HEAP = new StoredBytes();
+    public static final StoredBytes DISK = new StoredBytes();
 
     /**
      * The accounts, each of which counts the bytes of one owner, such as a bucket. The references are weak. If a bucket

@@ -119,7 +119,7 @@ final class Slot implements SlotReader, KeyTree.Pages {
 
     @Override
     public List<KeyInterval> intervalsOf(byte space) {
-        return SpaceIntervals.of(keys, space, hasLookalikes());
+        return SpaceIntervals.of(this, space, hasLookalikes());
     }
 
     /** Returns whether an application's key has the prefix of system keys, which is allowed but very rare. */

@@ -3,12 +3,13 @@ package io.elastickv.embedded.internal.storage.memory;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
+import io.elastickv.embedded.internal.storage.SlotReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** Implements {@link io.elastickv.embedded.internal.storage.SlotReader#intervalsOf}. */
-final class SpaceIntervals {
+/** Implements {@link SlotReader#intervalsOf}. */
+public final class SpaceIntervals {
     private SpaceIntervals() {}
 
     /**
@@ -17,7 +18,7 @@ final class SpaceIntervals {
      * @param lookalikes whether an ordinary key has the prefix of system keys. The keys with that prefix must then be
      *     examined one by one.
      */
-    static List<KeyInterval> of(KeyTree keys, byte space, boolean lookalikes) {
+    public static List<KeyInterval> of(SlotReader keys, byte space, boolean lookalikes) {
         KeyInterval system = ReservedKeys.SYSTEM_KEYS;
         boolean visible = space == HiddenKeys.VISIBLE;
         KeyInterval candidates = visible ? system : KeyInterval.withPrefix(ReservedKeys.systemPrefix(space));
@@ -35,7 +36,7 @@ final class SpaceIntervals {
         } else if (!visible) {
             intervals.add(candidates);
         }
-        intervals.removeIf(interval -> keys.count(interval) == 0);
+        intervals.removeIf(interval -> keys.keys(interval, false, 1).isEmpty());
         return intervals;
     }
 }

@@ -91,6 +91,11 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
         }
     }
 
+    /** Returns the room of a node that stores its entries on disk. The disk takes the place of the process's memory. */
+    public static MemoryRoom ofDisk(Pool disk) {
+        return new MemoryRoom(true, Pool.UNLIMITED, disk);
+    }
+
     /** Returns whether the node can receive a replica, including the temporary memory of the transfer. */
     public boolean fits(DataSize replica, Margin margin) {
         return heap.fits(heapBytes(replica), margin) && process.fits(processBytes(replica), margin);
@@ -134,7 +139,8 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
         boolean ofHeap = !offHeap || !heap.fits(heapBytes(replica), Margin.NONE);
         Pool pool = ofHeap ? heap : process;
         return "needs " + Descriptions.bytes(pool.withTransfer(ofHeap ? heapBytes(replica) : processBytes(replica)))
-                + (ofHeap ? " of heap" : " of memory") + " and has " + Descriptions.bytes(Math.max(0, pool.freeBytes))
+                + (ofHeap ? " of heap" : heap.limitBytes == Pool.UNLIMITED.limitBytes ? " of disk space" : " of memory")
+                + " and has " + Descriptions.bytes(Math.max(0, pool.freeBytes))
                 + " free";
     }
 

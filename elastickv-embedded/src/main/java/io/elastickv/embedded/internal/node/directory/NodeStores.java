@@ -1,0 +1,116 @@
+package io.elastickv.embedded.internal.node.directory;
+
+import io.elastickv.embedded.internal.files.FileErrors;
+import io.elastickv.embedded.internal.files.FileTrees;
+import io.elastickv.embedded.internal.memory.MemoryGuard;
+import io.elastickv.embedded.internal.memory.ProcessMemory;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.shard.SlotRanges;
+import io.elastickv.embedded.internal.shard.session.SessionLimits;
+import io.elastickv.embedded.internal.storage.DiskSpace;
+import io.elastickv.embedded.internal.storage.DiskStorage;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
+import io.elastickv.embedded.internal.storage.engine.StorageException;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
+import io.elastickv.embedded.internal.storage.engine.StorageOptions;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileVisitOption;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Creates the state machines of a node's shards on the configured storage. Thread-safe. */
+public final class NodeStores implements AutoCloseable {
+    private static final String WORKING_FILES = "disk";
+
+    /** The disk storage gets this fraction of the memory limit. The JVM and the page cache need the rest. */
+    private static final int MEMORY_DIVISOR = 4;
+
+    /** The memory of the disk storage if the operating system reveals no limit. */
+    private static final long DEFAULT_MEMORY_BYTES = 256L << 20;
+
+    private final StorageKind memory;
+    private final @Nullable DiskStorage disk;
+
+    private NodeStores(StorageKind memory, @Nullable DiskStorage disk) {
+        this.memory = memory;
+        this.disk = disk;
+    }
+
+    /**
+     * Opens the storage in a data directory that the caller has locked.
+     *
+     * @throws IllegalStateException if the storage cannot be used, or cannot read the directory's checkpoints
+     */
+    public static NodeStores open(NodeConfig config, Path directory) {
+        Path working = directory.resolve(WORKING_FILES);
+        try {
+            if (config.storesOnDisk()) {
+                return new NodeStores(
+                        config.engine(), DiskStorage.provider().open(config.name(), working, memoryBytes(config)));
+            }
+            checkConvertible(directory.resolve(DataDirectory.CHECKPOINTS));
+            FileTrees.delete(working);
+            return new NodeStores(config.engine(), null);
+        } catch (IOException | UncheckedIOException | StorageException e) {
+            throw new IllegalStateException(
+                    "dataDirectory = " + directory + ": " + e.getMessage()
+                            + FileErrors.advice(e).map(advice -> ". " + advice).orElse(""),
+                    e);
+        }
+    }
+
+    private static long memoryBytes(NodeConfig config) {
+        Long chosen = config.storage().memoryLimit();
+        long limit = chosen != null ? chosen : new ProcessMemory(Path.of("/")).limitBytes();
+        return limit == Long.MAX_VALUE ? DEFAULT_MEMORY_BYTES : limit / MEMORY_DIVISOR;
+    }
+
+    /** Checks that any databases in the checkpoints can be read. Recovery would otherwise take them for damaged. */
+    private static void checkConvertible(Path checkpoints) throws IOException {
+        if (!Files.isDirectory(checkpoints)) {
+            return;
+        }
+        try (Stream<Path> files = Files.walk(checkpoints, 2, FileVisitOption.FOLLOW_LINKS)) {
+            if (files.anyMatch(file -> file.toString().endsWith(CheckpointFile.Kind.DATABASE.suffix))) {
+                DiskStorage.provider();
+            }
+        } catch (StorageException e) {
+            throw new StorageException(
+                    "the directory has data of the disk storage, which must be available until the"
+                            + " node has converted that data. " + e.getMessage(),
+                    e);
+        }
+    }
+
+    /**
+     * Returns a guard that detects when the node's storage is full.
+     *
+     * @param memoryLimit the memory that the process may use, or null for the operating system's limit
+     */
+    public static MemoryGuard guard(NodeConfig config, @Nullable Long memoryLimit) {
+        Path directory = config.storage().dataDirectory();
+        return config.storesOnDisk() && directory != null
+                ? MemoryGuard.ofDisk(config.name(), () -> DiskSpace.of(directory), memoryLimit)
+                : MemoryGuard.of(config.name(), config.engine(), memoryLimit);
+    }
+
+    /** Creates an empty state machine. The catalog is small and read on event loops, so it always stays in memory. */
+    public ShardStateMachine newMachine(int group, long epoch, SlotRanges slots) {
+        return disk == null || group == Catalog.GROUP
+                ? ShardStateMachine.create(group, epoch, slots, memory, StorageOptions.DEFAULTS)
+                : new ShardStateMachine(
+                        group, epoch, slots, disk.newStore(slots.first(), slots.last()), SessionLimits.FIRST);
+    }
+
+    @Override
+    public void close() {
+        if (disk != null) {
+            disk.close();
+        }
+    }
+}

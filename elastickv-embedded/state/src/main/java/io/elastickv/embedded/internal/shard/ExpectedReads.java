@@ -1,0 +1,202 @@
+package io.elastickv.embedded.internal.shard;
+
+import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.collection.EvictionMarks;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.command.CoordinationCommand;
+import io.elastickv.embedded.internal.command.HiddenCommand;
+import io.elastickv.embedded.internal.command.MergeChunk;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
+import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.field.Precondition;
+import io.elastickv.embedded.internal.command.query.KeyWaitQuery;
+import io.elastickv.embedded.internal.command.query.Query;
+import io.elastickv.embedded.internal.command.query.RangeQuery;
+import io.elastickv.embedded.internal.command.query.TransactionQuery;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.servicestate.Footprint;
+import io.elastickv.embedded.internal.servicestate.HiddenRemoval;
+import io.elastickv.embedded.internal.servicestate.KeyRanges;
+import io.elastickv.embedded.internal.shared.HiddenKeys;
+import io.elastickv.embedded.internal.storage.DiskAccess;
+import io.elastickv.embedded.internal.storage.ShardStore;
+import io.elastickv.embedded.internal.storage.SlotReader;
+import io.elastickv.embedded.internal.transaction.state.Intent;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists the reads that commands and queries will make, for {@link Prefetch}. The list is built on the apply thread, but
+ * any thread may run the reads. The state of locks, watches and transactions is left out, because every store keeps
+ * that state in memory.
+ */
+final class ExpectedReads {
+    private static final int KEYS_PER_READ = 64;
+    private static final byte[] MARKS = ReservedKeys.systemPrefix(HiddenKeys.MARK);
+
+    private final AppliedState state;
+    private final ShardStore store;
+    private final DiskAccess disk;
+    private final List<Runnable> reads = new ArrayList<>(2);
+
+    ExpectedReads(AppliedState state, DiskAccess disk) {
+        this.state = state;
+        this.store = state.store;
+        this.disk = disk;
+    }
+
+    List<Runnable> all() {
+        return reads;
+    }
+
+    void add(Command command) {
+        if (command instanceof Command.Step step) {
+            addStep(step);
+        } else if (command instanceof Command.AtomicBatch batch) {
+            batch.requirements().forEach(this::addRequirement);
+            batch.steps().forEach(this::addStep);
+        } else if (command instanceof Command.Increment increment) {
+            addWrite(increment.key(), true);
+        } else if (command instanceof Command.EvictExpired evict) {
+            evict.keys().forEach(key -> addWrite(key, false));
+        } else if (command instanceof TransactionCommand step) {
+            addTransaction(step);
+        } else if (command instanceof CoordinationCommand lease) {
+            state.system.leases.ordinaryKeysOf(lease).forEach(key -> addWrite(key, false));
+        } else if (command instanceof OwnershipCommand.CopyPart part) {
+            addCopy(part);
+        } else if (command instanceof HiddenCommand.ClearSpace clear) {
+            addForSlot(clear.slot(), () -> new HiddenRemoval(state.system, store).prefetch(clear, disk));
+        } else if (command instanceof Command.Clear || command instanceof Command.ClearAround) {
+            reads.add(() -> state.system
+                    .entries
+                    .keys(ReservedKeys.FUNCTION_RESULTS)
+                    .forEach(key -> store.get(KeySlot.of(key), key)));
+        } else {
+            Footprint footprint = Footprint.of(command);
+            footprint.keys().keySet().forEach(key -> addWrite(key.bytes, false));
+            footprint
+                    .ranges()
+                    .forEach(range ->
+                            addForSlot(range.slot(), state.system.readsOfRemoval(range.slot(), range.keys(), disk)));
+        }
+    }
+
+    void add(Query query) {
+        if (query instanceof KeyWaitQuery wait) {
+            wait.added().forEach(item -> addRead(item.key(), false));
+        } else if (query instanceof TransactionQuery.Observe observe) {
+            observe.keys().forEach(key -> addRead(key, true));
+        } else if (query instanceof TransactionQuery.Read read) {
+            read.keys().forEach(key -> addRead(key, read.maxValueBytes() > 0));
+            read.checks().forEach(check -> addRequirement(check.read()));
+            RangeQuery.Page page = read.page();
+            if (page != null) {
+                addForSlot(page.slot(), () -> store.read(page.slot(), reader -> readPage(reader, page)));
+            }
+        }
+    }
+
+    private static long readPage(SlotReader reader, RangeQuery.Page page) {
+        long bytes = 0;
+        KeyInterval rest = KeyRanges.accessible(page.keys());
+        for (int left = page.limit() + 1; left > 0 && !rest.isEmpty(); left -= KEYS_PER_READ) {
+            List<byte[]> keys = reader.keys(rest, page.reverse(), Math.min(left, KEYS_PER_READ));
+            for (int i = 0; i < keys.size() && bytes < RangeQuery.Page.MAX_BYTES; i++) {
+                bytes += keys.get(i).length
+                        + Objects.requireNonNull(reader.get(keys.get(i))).value().length;
+            }
+            if (keys.size() < KEYS_PER_READ || bytes >= RangeQuery.Page.MAX_BYTES) {
+                break;
+            }
+            rest = rest.beyond(keys.get(KEYS_PER_READ - 1), page.reverse());
+        }
+        return bytes;
+    }
+
+    private void addTransaction(TransactionCommand command) {
+        if (command instanceof TransactionCommand.PrepareSlots prepare) {
+            prepare.parts().forEach(part -> add(part.batch()));
+        } else if (command instanceof TransactionCommand.CommitSlots commit) {
+            commit.parts().forEach(part -> add(part.batch()));
+        } else if (command instanceof TransactionCommand.FinishSlots finish && finish.commit()) {
+            finish.slots().forEach(slot -> addIntent(state.system.intents.find(finish.id(), slot)));
+        } else if (command instanceof TransactionCommand.Prepare prepare) {
+            add(prepare.batch());
+        } else if (command instanceof TransactionCommand.Commit commit) {
+            add(commit.batch());
+        } else if (command instanceof TransactionCommand.Finish finish && finish.commit()) {
+            addIntent(state.system.intents.find(finish.id(), finish.slot()));
+        }
+    }
+
+    private void addIntent(@Nullable Intent intent) {
+        if (intent != null) {
+            intent.batch().steps().forEach(this::addStep);
+        }
+    }
+
+    /** Adds the reads of a merge, whose slots the store holds before the shard owns them. */
+    private void addCopy(OwnershipCommand.CopyPart part) {
+        PartialCopy copy = state.copy();
+        if (copy == null || !copy.id().equals(part.id())) {
+            return; // The slots will be empty.
+        }
+        Stream.concat(
+                        part.removedKeys().stream(),
+                        part.data().entries().stream().map(MergeChunk.Entry::key))
+                .forEach(key -> reads.add(() -> store.describe(KeySlot.of(key), key)));
+        part.removedRanges()
+                .forEach(range ->
+                        reads.add(() -> disk.prepareRemoval(range.slot(), new KeyInterval(range.from(), range.to()))));
+    }
+
+    private void addStep(Command.Step step) {
+        boolean withValue = true;
+        if (step instanceof Command.Put put) {
+            withValue = put.returnPrevious() || put.condition() instanceof Precondition.ValueIs;
+        } else if (step instanceof Command.Delete delete) {
+            withValue = delete.returnPrevious() || delete.condition() instanceof Precondition.ValueIs;
+        }
+        addWrite(step.key(), withValue);
+    }
+
+    private void addRequirement(Command.Requirement required) {
+        if (required.condition() instanceof Precondition.OnRange range) {
+            int slot = KeySlot.of(required.key());
+            addForSlot(slot, () -> RangeConditions.holds(store, slot, range, store.logTimeMillis()));
+        } else {
+            addRead(required.key(), required.condition() instanceof Precondition.ValueIs);
+        }
+    }
+
+    private void addWrite(byte[] key, boolean withValue) {
+        int slot = KeySlot.of(key);
+        if (!state.owned.contains(slot)) {
+            return;
+        }
+        addRead(key, withValue || state.system.feeds.needsPreviousValue(slot, key));
+        if (store.nextSlot(slot, MARKS) == slot && EvictionMarks.isMarkable(key)) {
+            addRead(EvictionMarks.markOf(key), false);
+        }
+    }
+
+    private void addRead(byte[] key, boolean withValue) {
+        int slot = KeySlot.of(key);
+        addForSlot(slot, () -> {
+            if (store.describe(slot, key) != null && withValue) {
+                store.get(slot, key);
+            }
+        });
+    }
+
+    private void addForSlot(int slot, Runnable read) {
+        if (state.owned.contains(slot)) {
+            reads.add(read);
+        }
+    }
+}

@@ -1,0 +1,34 @@
+package io.elastickv.embedded.internal.storage;
+
+import io.elastickv.embedded.internal.common.KeyInterval;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * The operations of a {@link ShardStore} whose entries are on disk. An event loop uses them to avoid waiting for the
+ * disk (ADR 0083). They affect only timing: a store that has not been prepared gives the same results, but may block.
+ * Any thread may call these methods.
+ */
+public interface DiskAccess {
+    /** Returns the threads that may wait for the disk. */
+    Executor readers();
+
+    /** Returns whether the disk is falling behind, so that a leader should refuse new writes. Does not block. */
+    boolean isCongested();
+
+    /** Returns a future that completes when a write neither blocks nor exceeds the memory of the write buffers. */
+    CompletableFuture<?> whenWritable();
+
+    /** Reads what {@link ShardStore#removeRange} needs to know about an interval. Obeys {@link CachedReads}. */
+    void prepareRemoval(int slot, KeyInterval interval);
+
+    /** Does the slow part of a {@link ShardStore#split} in the next command. Blocks. */
+    void prepareSplit();
+
+    /** Returns whether earlier checkpoints keep many files that the store no longer needs. Does not block. */
+    boolean hasOutdatedCheckpoints();
+
+    /** Returns an unused path for a temporary directory. The next start of the node deletes any remains. */
+    Path newTemporaryPath();
+}

@@ -1,0 +1,53 @@
+package io.elastickv.rocksdb.internal.db;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
+import org.rocksdb.WriteOptions;
+
+/** Changes of rows that a database applies atomically. Not thread-safe. */
+public final class Changes {
+    /** The approximate memory of a row in a write buffer, without its key and value. */
+    private static final int ROW_BYTES = 32;
+
+    /** Range deletions in a write buffer slow down every read. Counting each as this many bytes hastens the flush. */
+    private static final int RANGE_BYTES = 16 << 10;
+
+    private interface Change {
+        void addTo(WriteBatch batch) throws RocksDBException;
+    }
+
+    private final List<Change> changes = new ArrayList<>(4);
+    private long bytes;
+
+    public void put(byte[] row, byte[] value) {
+        changes.add(batch -> batch.put(row, value));
+        bytes += ROW_BYTES + row.length + value.length;
+    }
+
+    public void delete(byte[] row) {
+        changes.add(batch -> batch.delete(row));
+        bytes += ROW_BYTES + row.length;
+    }
+
+    /** Deletes the rows from {@code from}, inclusive, to {@code to}, exclusive. */
+    public void deleteRange(byte[] from, byte[] to) {
+        changes.add(batch -> batch.deleteRange(from, to));
+        bytes += RANGE_BYTES + from.length + to.length;
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    void writeTo(RocksDB db, WriteOptions options) throws RocksDBException {
+        try (WriteBatch batch = new WriteBatch((int) bytes)) {
+            for (Change change : changes) {
+                change.addTo(batch);
+            }
+            db.write(options, batch);
+        }
+    }
+}

@@ -1,0 +1,161 @@
+package io.elastickv.rocksdb.internal.db;
+
+import io.elastickv.embedded.internal.storage.engine.StorageException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts the flushes of one database, and turns a backlog of flushes or compactions into backpressure. Thread-safe.
+ *
+ * <p>The database's files contain exactly the writes before the latest flush. A checkpoint therefore starts a flush,
+ * and keeps other flushes from starting until it has linked the files. Writes continue in the meantime.
+ */
+public final class Flushes {
+    private static final Logger LOG = LoggerFactory.getLogger(Flushes.class);
+    private static final CompletableFuture<?> WRITABLE = CompletableFuture.completedFuture(true);
+
+    // Leaders refuse writes at these backlogs. At twice the backlog, even committed writes wait.
+    private static final int CONGESTED_LEVEL0_FILES = 20;
+    private static final long CONGESTED_COMPACTION_BYTES = 8L << 30;
+
+    /** RocksDB could notify a listener instead, but would attach its threads to the JVM for every event. */
+    private static final long POLL_NANOS = 2_000_000;
+
+    private static final long BACKLOG_POLL_NANOS = 50_000_000;
+
+    private final Databases node;
+    private final Database database;
+    private final AtomicLong activeBytes = new AtomicLong();
+    private final AtomicBoolean watching = new AtomicBoolean();
+    private volatile long backlog;
+
+    /** The number of images whose files have not been linked yet. Guarded by this. */
+    private int pendingImages;
+
+    Flushes(Databases node, Database database) {
+        this.node = node;
+        this.database = database;
+    }
+
+    void written(long bytes) {
+        activeBytes.addAndGet(bytes);
+        node.buffers.written(bytes);
+    }
+
+    long activeBytes() {
+        return activeBytes.get();
+    }
+
+    /** Implements {@link DiskAccess#isCongested}. */
+    public boolean isCongested() {
+        node.buffers.flushIfDue();
+        return backlog > 0 || node.buffers.isCongested();
+    }
+
+    /** Implements {@link DiskAccess#whenWritable}. */
+    public CompletableFuture<?> whenWritable() {
+        return isWritable()
+                ? WRITABLE
+                : CompletableFuture.runAsync(() -> await(this::isWritable, POLL_NANOS), node.workers());
+    }
+
+    /** Waits until a bulk load may continue. A load leaves room in the buffers for the writes of other shards. */
+    public void awaitRoomForLoad() {
+        await(() -> !isCongested() && !node.buffers.isBusy(), POLL_NANOS);
+    }
+
+    private boolean isWritable() {
+        node.buffers.flushIfDue();
+        return backlog < 2 && !node.buffers.isFull();
+    }
+
+    /** Waits until no image is pending, and starts a flush. Does nothing if the database has failed or is closed. */
+    public void flush() {
+        try {
+            await(this::tryFlush, POLL_NANOS);
+        } catch (StorageException e) {
+            LOG.debug("a database that has ended is not flushed", e);
+        }
+    }
+
+    private synchronized boolean tryFlush() {
+        if (pendingImages == 0) {
+            var unused = start();
+        }
+        return pendingImages == 0;
+    }
+
+    /** Starts to create an image of exactly the writes before this call, in a new working directory. Does not block. */
+    public synchronized CompletableFuture<Image> image() {
+        // The snapshot keeps compactions from erasing the sequence numbers that would reveal later writes in the files.
+        Source.Pinned moment = database.pin();
+        CompletableFuture<?> flushed;
+        try {
+            flushed = start();
+        } catch (RuntimeException e) {
+            moment.close();
+            throw e;
+        }
+        pendingImages++;
+        return flushed.thenApplyAsync(
+                        done -> database.call(db -> Image.of(db, node.newPath(), moment.sequence())), node.workers())
+                .whenComplete((image, failure) -> {
+                    moment.close();
+                    synchronized (this) {
+                        pendingImages--;
+                    }
+                });
+    }
+
+    private CompletableFuture<?> start() {
+        database.run(db -> db.flush(node.tuning.flushes));
+        long bytes = takeActiveBytes();
+        return CompletableFuture.runAsync(
+                () -> {
+                    try {
+                        await(() -> database.property("num-immutable-mem-table") == 0, POLL_NANOS);
+                    } finally {
+                        node.buffers.released(bytes);
+                    }
+                    if (watching.compareAndSet(false, true)) {
+                        var unused = CompletableFuture.runAsync(this::watchBacklog, node.workers());
+                    }
+                },
+                node.workers());
+    }
+
+    private void watchBacklog() {
+        await(
+                () -> {
+                    backlog = Math.max(
+                            database.property("num-files-at-level0") / CONGESTED_LEVEL0_FILES,
+                            database.property("estimate-pending-compaction-bytes") / CONGESTED_COMPACTION_BYTES);
+                    return backlog == 0;
+                },
+                BACKLOG_POLL_NANOS);
+        watching.set(false);
+    }
+
+    private long takeActiveBytes() {
+        long bytes = activeBytes.getAndSet(0);
+        node.buffers.flushStarted(bytes);
+        return bytes;
+    }
+
+    /** Releases the share of a database that will never be flushed, so that the other databases do not wait for it. */
+    void abandon() {
+        node.buffers.released(takeActiveBytes());
+    }
+
+    private void await(BooleanSupplier condition, long pollNanos) {
+        while (!condition.getAsBoolean()) {
+            database.checkBackgroundWork();
+            LockSupport.parkNanos(pollNanos);
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package io.elastickv.rocksdb.internal.db;
+
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Keeps the write buffers of a node's databases within one limit. As the buffers fill, this class first flushes the
+ * largest buffer, then reports congestion, and finally makes writers wait. Thread-safe.
+ */
+final class WriteBuffers {
+    private static final long MAX_BYTES = 256L << 20;
+
+    private final long limitBytes;
+    private final Collection<Database> databases;
+    private final Executor workers;
+    private final AtomicLong activeBytes = new AtomicLong();
+    private final AtomicLong totalBytes = new AtomicLong();
+    private final AtomicBoolean choosing = new AtomicBoolean();
+
+    WriteBuffers(long limitBytes, Collection<Database> databases, Executor workers) {
+        this.limitBytes = Math.min(limitBytes, MAX_BYTES);
+        this.databases = databases;
+        this.workers = workers;
+    }
+
+    void written(long bytes) {
+        totalBytes.addAndGet(bytes);
+        activeBytes.addAndGet(bytes);
+        flushIfDue();
+    }
+
+    void flushStarted(long bytes) {
+        activeBytes.addAndGet(-bytes);
+    }
+
+    void released(long bytes) {
+        totalBytes.addAndGet(-bytes);
+    }
+
+    /** Starts to flush the largest buffer, if the buffers that receive writes have reached half of the limit. */
+    void flushIfDue() {
+        if (activeBytes.get() > limitBytes / 2 && choosing.compareAndSet(false, true)) {
+            workers.execute(() -> {
+                try {
+                    databases.stream()
+                            .map(Database::flushes)
+                            .max(Comparator.comparingLong(Flushes::activeBytes))
+                            .ifPresent(Flushes::flush);
+                } finally {
+                    choosing.set(false);
+                }
+            });
+        }
+    }
+
+    boolean isBusy() {
+        return totalBytes.get() > limitBytes - limitBytes / 4;
+    }
+
+    boolean isCongested() {
+        return totalBytes.get() > limitBytes - limitBytes / 8;
+    }
+
+    boolean isFull() {
+        return totalBytes.get() > limitBytes;
+    }
+}

@@ -1,0 +1,167 @@
+package io.elastickv.rocksdb.internal.store;
+
+import io.elastickv.embedded.internal.command.field.StoredValue;
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.storage.engine.ByteKey;
+import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+import io.elastickv.rocksdb.internal.db.Changes;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Changes the rows and the counters of entries together. The caller must hold the store's lock. */
+final class EntryWriter {
+    /** The approximate disk space of an entry's rows beyond its key and value. */
+    static final int ENTRY_OVERHEAD_BYTES = 64;
+
+    private final Contents contents;
+
+    /** The changes that the copy for a split has missed, or null if no split is being prepared. */
+    private @Nullable List<Changes> recorded;
+
+    EntryWriter(Contents contents) {
+        this.contents = contents;
+    }
+
+    void recordIn(@Nullable List<Changes> list) {
+        recorded = list;
+    }
+
+    void write(Changes changes) {
+        contents.database().write(changes);
+        if (recorded != null) {
+            recorded.add(changes);
+        }
+    }
+
+    /**
+     * Stores an entry, or removes the key if {@code entry} is null. Returns the old entry, or null if there was none.
+     */
+    @Nullable
+    EntryInfo set(SlotState slot, byte[] key, @Nullable StoredValue entry) {
+        EntryInfo old = new SlotRows(contents, slot, false).describe(key);
+        EntryInfo info = entry == null ? null : Rows.infoOf(entry);
+        if (old == null && info == null) {
+            return null;
+        }
+        slot.changes.incrementAndGet();
+        Changes changes = new Changes();
+        byte[] infoRow = Rows.INFO.row(slot.number, key);
+        if (entry == null || info == null) {
+            changes.delete(Rows.VALUE.row(slot.number, key));
+            changes.delete(infoRow);
+            slot.removals++;
+        } else {
+            changes.put(Rows.VALUE.row(slot.number, key), Rows.encode(entry));
+            changes.put(infoRow, Rows.encode(info));
+        }
+        if (old == null) {
+            contents.emptyRanges.inserted(infoRow);
+        }
+        if (old == null || info == null) {
+            changePresence(slot, key, old == null, changes);
+        }
+        changeExpiry(
+                slot, key, old == null ? 0 : old.expiresAtMillis(), info == null ? 0 : info.expiresAtMillis(), changes);
+        write(changes);
+        count(slot, key, old, info);
+        slot.forgetTallies(interval -> interval.contains(key));
+        if (SlotState.isResident(key)) {
+            contents.setResident(slot, key, entry);
+        } else {
+            slot.remember(key, info);
+        }
+        return old;
+    }
+
+    private void changePresence(SlotState slot, byte[] key, boolean added, Changes changes) {
+        ByteKey group = KeyGroups.of(key);
+        if (group != null) {
+            contents.groups.add(group, slot.number, added ? 1 : -1);
+        }
+        if (ReservedKeys.isServiceState(key)) {
+            return; // No scan returns such keys.
+        }
+        if (added) {
+            changes.put(Rows.hashRow(slot.number, key), Rows.NOTHING);
+        } else {
+            changes.delete(Rows.hashRow(slot.number, key));
+        }
+    }
+
+    private static void changeExpiry(SlotState slot, byte[] key, long oldMillis, long newMillis, Changes changes) {
+        if (oldMillis != newMillis && oldMillis != 0) {
+            changes.delete(Rows.expiryRow(slot.number, oldMillis, key));
+        }
+        if (oldMillis != newMillis && newMillis != 0) {
+            changes.put(Rows.expiryRow(slot.number, newMillis, key), Rows.NOTHING);
+            boolean othersExpire = slot.counts.expiringKeys > (oldMillis == 0 ? 0 : 1);
+            slot.earliestExpiry = othersExpire ? Math.min(slot.earliestExpiry, newMillis) : newMillis;
+            slot.earliestNewExpiry = Math.min(slot.earliestNewExpiry, newMillis);
+        }
+    }
+
+    private void count(SlotState slot, byte[] key, @Nullable EntryInfo old, @Nullable EntryInfo info) {
+        Counts removed = new Counts();
+        if (old != null) {
+            removed.add(key, old, 1);
+        }
+        if (info != null) {
+            removed.add(key, info, -1);
+        }
+        subtract(slot, removed);
+    }
+
+    private void subtract(SlotState slot, Counts removed) {
+        contents.count(slot, removed, -1);
+        slot.deletedBytes += Math.max(0, diskBytes(removed));
+    }
+
+    static long diskBytes(Counts entries) {
+        return entries.bytes + ENTRY_OVERHEAD_BYTES * entries.keys;
+    }
+
+    /** Removes an interval. A large interval leaves its expiry and hash rows to {@link StaleRows}. */
+    void removeRange(SlotState slot, KeyInterval keys) {
+        SlotRows view = new SlotRows(contents, slot, false);
+        RangeTally tally = view.tally(keys);
+        if (tally.counts().keys <= RangeTally.SMALL_KEYS) {
+            view.keys(keys, false, (int) tally.counts().keys).forEach(key -> set(slot, key, null));
+            return;
+        }
+        slot.changes.incrementAndGet();
+        Changes changes = new Changes();
+        if (tally.counts().keys == slot.counts.keys) {
+            changes.deleteRange(Rows.startOf(slot.number), Rows.startOf(slot.number + 1));
+        } else {
+            for (Rows kind : List.of(Rows.VALUE, Rows.INFO)) {
+                changes.deleteRange(kind.row(slot.number, keys.from()), kind.endOf(slot.number, keys));
+            }
+            slot.staleKeys += tally.counts().keys;
+            slot.removals += tally.counts().keys;
+        }
+        write(changes);
+        subtract(slot, tally.counts());
+        tally.groups().forEach((group, count) -> contents.groups.add(group, slot.number, -count));
+        slot.residentKeys(keys, false, Integer.MAX_VALUE).forEach(key -> contents.setResident(slot, key, null));
+        slot.forgetTallies(keys::overlaps);
+        slot.recentKey = null;
+    }
+
+    /** Removes all entries. */
+    void clear() {
+        List<SlotState> old = List.copyOf(contents.slots());
+        contents.reset();
+        old.forEach(slot -> contents.slot(slot.number).deletedBytes = slot.deletedBytes + diskBytes(slot.counts));
+        deleteRows(contents.first, contents.last());
+    }
+
+    /** Deletes all rows of some slots, without changing any counter. */
+    void deleteRows(int first, int last) {
+        if (first <= last && contents.databaseIfOpen() != null) {
+            Changes changes = new Changes();
+            changes.deleteRange(Rows.startOf(first), Rows.startOf(last + 1));
+            write(changes);
+        }
+    }
+}

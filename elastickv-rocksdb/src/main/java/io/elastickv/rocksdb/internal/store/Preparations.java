@@ -1,0 +1,135 @@
+package io.elastickv.rocksdb.internal.store;
+
+import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.storage.DiskAccess;
+import io.elastickv.embedded.internal.storage.engine.StorageException;
+import io.elastickv.rocksdb.internal.db.Changes;
+import io.elastickv.rocksdb.internal.db.Database;
+import io.elastickv.rocksdb.internal.db.Flushes;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** Does the slow parts of a store's next commands in advance. */
+final class Preparations implements DiskAccess {
+    /** A copy of the database for the new store of a split, and the writes that the copy may lack. */
+    private record Copy(Database database, List<Changes> missed) {}
+
+    private final Contents contents;
+    private final EntryWriter writer;
+    private final DiskUpkeep upkeep;
+    private final AtomicReference<@Nullable Copy> copy = new AtomicReference<>();
+    private volatile boolean talliedRecently;
+
+    /** Whether a command has begun since the copy was made. */
+    private volatile boolean copyOffered;
+
+    Preparations(Contents contents, EntryWriter writer, DiskUpkeep upkeep) {
+        this.contents = contents;
+        this.writer = writer;
+        this.upkeep = upkeep;
+    }
+
+    @Override
+    public Executor readers() {
+        return contents.node.readers();
+    }
+
+    @Override
+    public boolean isCongested() {
+        Database database = contents.databaseIfOpen();
+        return database != null && database.flushes().isCongested();
+    }
+
+    @Override
+    public CompletableFuture<?> whenWritable() {
+        Database database = contents.databaseIfOpen();
+        return database != null
+                ? database.flushes().whenWritable()
+                : CompletableFuture.runAsync(contents::database, readers());
+    }
+
+    @Override
+    public void prepareRemoval(int slot, KeyInterval interval) {
+        contents.read(slot, view -> {
+            RangeTally tally = view.tally(interval);
+            talliedRecently = true;
+            view.prepareRemoval(tally);
+            return tally;
+        });
+    }
+
+    /** Forgets the prepared removals that no command has used. Must be called every few seconds. */
+    void forgetUnusedRemovals() {
+        contents.update(() -> {
+            if (!talliedRecently) {
+                contents.slots().forEach(slot -> slot.tallies = List.of());
+            }
+            talliedRecently = false;
+        });
+    }
+
+    @Override
+    public void prepareSplit() {
+        discardCopy();
+        Flushes flushes = contents.database().flushes();
+        List<Changes> missed = new ArrayList<>();
+        contents.update(() -> writer.recordIn(missed));
+        try {
+            flushes.flush(); // Waits for the image of a checkpoint, which must not include later writes.
+            Database opened = contents.node.open(flushes.image().join().directory(), contents.span());
+            copyOffered = false;
+            copy.set(new Copy(opened, missed));
+            contents.check(contents.first);
+        } catch (RuntimeException e) {
+            discardCopy();
+            throw e.getCause() instanceof StorageException cause ? cause : e;
+        }
+    }
+
+    /** Returns a database with the same rows as the store's. Blocks unless the split has been prepared. */
+    Database takeCopy() {
+        if (copy.get() == null) {
+            prepareSplit();
+        }
+        return contents.locked(() -> {
+            Copy taken = Objects.requireNonNull(copy.getAndSet(null));
+            writer.recordIn(null);
+            taken.missed.forEach(taken.database::write);
+            return taken.database;
+        });
+    }
+
+    /** Discards the copy if the command for which it was made has not split the store. */
+    void beginCommand() {
+        if (copy.get() != null) {
+            if (copyOffered) {
+                discardCopy();
+            }
+            copyOffered = true;
+        }
+    }
+
+    void discardCopy() {
+        contents.update(() -> writer.recordIn(null));
+        Copy unused = copy.getAndSet(null);
+        if (unused != null) {
+            unused.database.close();
+        }
+    }
+
+    @Override
+    public boolean hasOutdatedCheckpoints() {
+        return upkeep.hasOutdatedCheckpoints();
+    }
+
+    @Override
+    public Path newTemporaryPath() {
+        return contents.node.newPath();
+    }
+}

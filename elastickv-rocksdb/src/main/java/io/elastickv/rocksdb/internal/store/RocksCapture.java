@@ -1,0 +1,280 @@
+package io.elastickv.rocksdb.internal.store;
+
+import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.command.field.StoredValue;
+import io.elastickv.embedded.internal.files.FileTrees;
+import io.elastickv.embedded.internal.storage.StoreCapture;
+import io.elastickv.embedded.internal.storage.checkpoint.CaptureFailedException;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointOutput;
+import io.elastickv.embedded.internal.storage.checkpoint.CheckpointSource;
+import io.elastickv.embedded.internal.storage.checkpoint.EntrySink;
+import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
+import io.elastickv.embedded.internal.storage.engine.StorageException;
+import io.elastickv.embedded.internal.storage.engine.StorageOptions;
+import io.elastickv.rocksdb.internal.db.Cursor;
+import io.elastickv.rocksdb.internal.db.Image;
+import io.elastickv.rocksdb.internal.db.Source;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A snapshot of a store. The snapshot keeps old entries on disk, and so needs no memory limit. */
+final class RocksCapture implements StoreCapture {
+    /** The version of the rows and of the description of a database in a checkpoint. */
+    static final int FORMAT = 1;
+
+    private static final int STEP_BYTES = 512 << 10;
+
+    private final List<Part> parts = new ArrayList<>();
+    private final long keys;
+    private final long logTimeMillis;
+    private final long lastChange;
+    private Runnable release = () -> {};
+    private volatile @Nullable String failure;
+    private volatile boolean closed;
+
+    private RocksCapture(Contents contents, long lastChange) {
+        this.keys = contents.totals.keys;
+        this.logTimeMillis = contents.logTimeMillis;
+        this.lastChange = lastChange;
+    }
+
+    /** Opens a snapshot that lists the entries, in the buckets of the other storages. The caller holds the lock. */
+    static RocksCapture ofEntries(Contents contents, long lastChange) {
+        RocksCapture capture = new RocksCapture(contents, lastChange);
+        if (capture.keys > 0) {
+            Source.Pinned snapshot = contents.database().pin();
+            capture.release = snapshot::close;
+            for (int first = contents.first; first <= contents.last(); ) {
+                int last = Math.min(contents.last(), first | (StorageOptions.DEFAULTS.slotsPerBucket() - 1));
+                long count = contents.sum(first, last, slot -> slot.counts.keys);
+                if (count > 0) {
+                    capture.parts.add(capture.new Entries(new SlotSpan(first, last), count, snapshot));
+                }
+                first = last + 1;
+            }
+        }
+        return capture;
+    }
+
+    /** Opens a snapshot that consists of the database's files and the counters. The caller holds the lock. */
+    static RocksCapture ofFiles(Contents contents, long lastChange, Consumer<Image> onLinked) {
+        RocksCapture capture = new RocksCapture(contents, lastChange);
+        if (capture.keys > 0) {
+            byte[] counters = ByteWriter.encode(out -> {
+                out.putBoolean(contents.hasForeignRows);
+                contents.slots().forEach(slot -> slot.writeTo(out));
+                contents.groups.writeTo(out);
+            });
+            CompletableFuture<Image> image = contents.database().flushes().image();
+            capture.release = () -> {
+                var unused = image.thenAcceptAsync(
+                        left -> FileTrees.deleteQuietly(left.directory()), contents.node.workers());
+            };
+            capture.parts.add(capture.new Tables(contents.span(), counters, image, onLinked));
+        }
+        return capture;
+    }
+
+    /**
+     * Passes about {@code maxBytes} of entries to a sink.
+     *
+     * @return the position at which to continue, or null at the end of the cursor's range
+     */
+    static byte @Nullable [] readEntries(Cursor cursor, byte[] position, long maxBytes, EntrySink sink)
+            throws IOException {
+        long bytes = 0;
+        byte[] row = cursor.seek(position, false);
+        while (row != null && bytes < maxBytes) {
+            if (Rows.VALUE.includes(row)) {
+                byte[] key = Rows.VALUE.keyOf(row);
+                StoredValue entry = Rows.decodeValue(cursor.value());
+                sink.putEntry(
+                        key,
+                        0,
+                        key.length,
+                        entry.value(),
+                        0,
+                        entry.value().length,
+                        entry.version(),
+                        entry.expiresAtMillis());
+                bytes += key.length + entry.value().length + EntryWriter.ENTRY_OVERHEAD_BYTES;
+                row = cursor.step(false);
+            } else {
+                row = cursor.seek(Rows.startOf(Rows.slotOf(row) + 1), false);
+            }
+        }
+        return row;
+    }
+
+    @Override
+    public List<? extends CheckpointSource.Part> parts() {
+        return parts;
+    }
+
+    @Override
+    public long keys() {
+        return keys;
+    }
+
+    @Override
+    public long logTimeMillis() {
+        return logTimeMillis;
+    }
+
+    @Override
+    public @Nullable String failure() {
+        return failure;
+    }
+
+    boolean isOpen() {
+        return !closed;
+    }
+
+    void fail(String why) {
+        if (!closed) {
+            failure = why;
+            close();
+        }
+    }
+
+    @Override
+    public void checkAlive() throws CaptureFailedException {
+        if (closed) {
+            throw abandoned(Objects.requireNonNullElse(failure, "the capture was closed"));
+        }
+    }
+
+    private static CaptureFailedException abandoned(String why) {
+        return new CaptureFailedException("a checkpoint was abandoned: " + why);
+    }
+
+    @Override
+    public long heldBytes() {
+        return 0;
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        release.run();
+    }
+
+    private abstract class Part implements CheckpointSource.Part {
+        private final CheckpointFile.Kind kind;
+        private final SlotSpan slots;
+        private final long count;
+
+        Part(CheckpointFile.Kind kind, SlotSpan slots, long count) {
+            this.kind = kind;
+            this.slots = slots;
+            this.count = count;
+        }
+
+        @Override
+        public CheckpointFile.Kind kind() {
+            return kind;
+        }
+
+        @Override
+        public SlotSpan slots() {
+            return slots;
+        }
+
+        @Override
+        public long lastChange() {
+            return lastChange;
+        }
+
+        @Override
+        public long keys() {
+            return count;
+        }
+
+        @Override
+        public void release() {
+            // The parts share their resources, which closing the capture releases.
+        }
+    }
+
+    private final class Entries extends Part {
+        private final Source snapshot;
+        private byte @Nullable [] position;
+
+        Entries(SlotSpan slots, long count, Source snapshot) {
+            super(CheckpointFile.Kind.BUCKET, slots, count);
+            this.snapshot = snapshot;
+            this.position = Rows.startOf(slots.first());
+        }
+
+        @Override
+        public boolean step(CheckpointOutput out) throws IOException {
+            return stepEntries(out);
+        }
+
+        /** Opens a new cursor for each step, because a cursor keeps flushed write buffers in memory. */
+        @Override
+        public boolean stepEntries(EntrySink sink) throws IOException {
+            byte[] from = position;
+            if (from != null) {
+                try (Cursor cursor = snapshot.cursor(from, Rows.startOf(slots().last() + 1), true)) {
+                    position = readEntries(cursor, from, STEP_BYTES, sink);
+                } catch (StorageException e) {
+                    fail(String.valueOf(e.getMessage()));
+                }
+            }
+            checkAlive();
+            return position != null;
+        }
+    }
+
+    private final class Tables extends Part {
+        private final byte[] counters;
+        private final CompletableFuture<Image> image;
+        private final Consumer<Image> onLinked;
+
+        Tables(SlotSpan slots, byte[] counters, CompletableFuture<Image> image, Consumer<Image> onLinked) {
+            super(CheckpointFile.Kind.DATABASE, slots, keys);
+            this.counters = counters;
+            this.image = image;
+            this.onLinked = onLinked;
+        }
+
+        @Override
+        public void attach(Path attachment) throws IOException {
+            Image files;
+            try {
+                files = image.get();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw abandoned("the node is closing");
+            } catch (ExecutionException e) {
+                checkAlive();
+                throw new IOException(e.getMessage(), e.getCause());
+            }
+            if (!files.exact()) {
+                throw abandoned("a compaction flushed later writes at the same time");
+            }
+            checkAlive();
+            files.persistAt(attachment);
+            onLinked.accept(files);
+        }
+
+        @Override
+        public boolean step(CheckpointOutput out) throws IOException {
+            checkAlive(); // Closing the capture may have deleted files before they were moved.
+            byte[] head = ByteWriter.encode(fields -> image.join()
+                    .writeTo(fields.putByte(FORMAT).putVarint(slots().first()).putVarint(slots().last())));
+            out.putBytes(head, 0, head.length);
+            out.putBytes(counters, 0, counters.length);
+            return false;
+        }
+    }
+}
