@@ -34,6 +34,17 @@
             <groupId>io.elastickv</groupId>
             <artifactId>elastickv-jgroups-raft</artifactId>
         </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-rocksdb</artifactId>
+            <exclusions>
+                <!-- The shaded jar contains the older release that RheaKV needs. -->
+                <exclusion>
+                    <groupId>org.rocksdb</groupId>
+                    <artifactId>rocksdbjni</artifactId>
+                </exclusion>
+            </exclusions>
+        </dependency>
         <!-- Overrides the test scope of the parent POM. -->
         <dependency>
             <groupId>org.jgroups</groupId>
@@ -63,6 +74,32 @@
 
     <build>
         <plugins>
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-dependency-plugin</artifactId>
+                <executions>
+                    <!-- Elastickv's node processes have this jar before the shaded jar on their class path. -->
+                    <execution>
+                        <id>rocksdb</id>
+                        <phase>package</phase>
+                        <goals>
+                            <goal>copy</goal>
+                        </goals>
+                        <configuration>
+                            <artifactItems>
+                                <artifactItem>
+                                    <groupId>org.rocksdb</groupId>
+                                    <artifactId>rocksdbjni</artifactId>
+                                    <version>${rocksdb.version}</version>
+                                    <overWrite>true</overWrite>
+                                </artifactItem>
+                            </artifactItems>
+                            <outputDirectory>${project.build.directory}</outputDirectory>
+                            <stripVersion>true</stripVersion>
+                        </configuration>
+                    </execution>
+                </executions>
+            </plugin>
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-shade-plugin</artifactId>

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
         name = "elastickv-peers",
         mixinStandardHelpOptions = true,
         showDefaultValues = true,
-        subcommands = {IndexCommand.class, FootprintCommand.class},
+        subcommands = {IndexCommand.class, FootprintCommand.class, DiskCommand.class},
         description = "Compares Elastickv with other embeddable stores, using puts and gets of 100 bytes "
                 + "through a random one of three nodes.")
 public final class PeersMain implements Callable<Integer> {
@@ -41,11 +41,8 @@ public final class PeersMain implements Callable<Integer> {
         }
     }
 
-    private static final List<String> JVM_OPTIONS = List.of(
-            "-Xms1g",
-            "-Xmx1g",
-            "-XX:+AlwaysPreTouch",
-            "-XX:+UseG1GC",
+    /** The options that the stores need with any heap. */
+    static final List<String> JVM_OPTIONS = List.of(
             // With a parallelism below 2, which is the default on two processors, CompletableFuture starts a thread for
             // each asynchronous callback.
             "-Djava.util.concurrent.ForkJoinPool.common.parallelism="
@@ -141,6 +138,7 @@ public final class PeersMain implements Callable<Integer> {
         try {
             List<String> command = new ArrayList<>();
             command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+            command.addAll(List.of("-Xms1g", "-Xmx1g", "-XX:+AlwaysPreTouch", "-XX:+UseG1GC"));
             command.addAll(JVM_OPTIONS);
             command.add("-Duser.home=" + directory); // RheaKV writes logs to the home directory.
             command.addAll(List.of("-cp", release.classPath(store == Store.RELEASE), ContenderMain.class.getName()));

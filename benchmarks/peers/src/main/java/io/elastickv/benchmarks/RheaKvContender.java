@@ -25,24 +25,29 @@ final class RheaKvContender implements Contender {
 
     RheaKvContender(List<Integer> ports, Path directory) {
         for (int port : ports) {
-            PlacementDriverOptions placement = new PlacementDriverOptions();
-            placement.setFake(true);
-            RheaKVStoreOptions options = new RheaKVStoreOptions();
-            options.setInitialServerList(
-                    ports.stream().map(each -> "127.0.0.1:" + each).collect(Collectors.joining(",")));
-            options.setPlacementDriverOptions(placement);
-            options.setStoreEngineOptions(engine(port, directory.resolve("node" + port)));
-            DefaultRheaKVStore store = new DefaultRheaKVStore();
-            if (!store.init(options)) {
-                throw new IllegalStateException("RheaKV did not start on port " + port);
-            }
-            stores.add(store);
+            String servers = ports.stream().map(each -> "127.0.0.1:" + each).collect(Collectors.joining(","));
+            stores.add(start(servers, engine(port, directory.resolve("node" + port))));
         }
         // Wait until a leader has been elected.
         stores.forEach(store -> store.getPlacementDriverClient().getLeader(Constants.DEFAULT_REGION_ID, true, 60_000));
     }
 
-    private static StoreEngineOptions engine(int port, Path directory) {
+    /** Starts one node of the cluster whose comma-separated addresses are {@code servers}. */
+    static DefaultRheaKVStore start(String servers, StoreEngineOptions engine) {
+        PlacementDriverOptions placement = new PlacementDriverOptions();
+        placement.setFake(true);
+        RheaKVStoreOptions options = new RheaKVStoreOptions();
+        options.setInitialServerList(servers);
+        options.setPlacementDriverOptions(placement);
+        options.setStoreEngineOptions(engine);
+        DefaultRheaKVStore store = new DefaultRheaKVStore();
+        if (!store.init(options)) {
+            throw new IllegalStateException("RheaKV did not start on " + engine.getServerAddress());
+        }
+        return store;
+    }
+
+    static StoreEngineOptions engine(int port, Path directory) {
         NodeOptions node = new NodeOptions();
         node.getRaftOptions().setSync(true);
         node.getRaftOptions().setOpenStatistics(false);
@@ -62,11 +67,13 @@ final class RheaKvContender implements Contender {
 
     @Override
     public CompletableFuture<?> put(int node, byte[] key, byte[] value) {
-        return stores.get(node).put(key, value).thenAccept(acknowledged -> {
-            if (!acknowledged) {
-                throw new IllegalStateException("RheaKV refused a put");
-            }
-        });
+        return stores.get(node).put(key, value).thenAccept(RheaKvContender::checkAcknowledged);
+    }
+
+    static void checkAcknowledged(boolean acknowledged) {
+        if (!acknowledged) {
+            throw new IllegalStateException("RheaKV refused a put");
+        }
     }
 
     @Override
