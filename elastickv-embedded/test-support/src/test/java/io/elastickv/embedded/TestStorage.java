@@ -8,4 +8,14 @@ public final class TestStorage {
     public static StorageEngine or(StorageEngine chosen) {
         return StorageEngine.valueOf(System.getProperty("elastickv.test.storage", chosen.name()));
     }
+
+    /** Returns whether the tests run on the disk storage. */
+    public static boolean isDisk() {
+        return or(StorageEngine.HEAP) == StorageEngine.DISK;
+    }
+
+    /** Returns the suffix of the checkpoint files that hold or describe the entries. */
+    public static String entriesSuffix() {
+        return isDisk() ? ".database" : ".bucket";
+    }
 }

@@ -12,6 +12,7 @@ import io.elastickv.api.ShardInfo;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.TestSettings;
+import io.elastickv.embedded.TestStorage;
 import io.elastickv.embedded.TmpfsMounts;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -27,6 +28,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,6 +67,7 @@ final class DiskFullIT {
 
     @Test
     void aNodeWhoseDiskIsFullStopsAndTheOthersGoOn() {
+        Assumptions.assumeFalse(TestStorage.isDisk(), "the disk storage refuses writes before its disk is full");
         mount(1, "size=14m");
         try (LocalCluster cluster =
                 LocalCluster.builder().shards(3).directory(directory).startAndAwaitReady()) {

@@ -15,6 +15,7 @@ import io.elastickv.embedded.CounterLoad;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.TestEngine;
 import io.elastickv.embedded.TestSettings;
+import io.elastickv.embedded.TestStorage;
 import io.elastickv.embedded.internal.node.NodeInspection;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import java.io.IOException;
@@ -410,7 +411,8 @@ class CheckpointIT {
             awaitAgreement(cluster, expected);
             Map<Bytes, VersionedValue> agreed = localContents(cluster.node(0), expected.keySet());
             cluster.stop(2);
-            checkpointFiles(cluster, 2, name -> name.endsWith(".bucket")).forEach(CheckpointIT::flip);
+            checkpointFiles(cluster, 2, name -> name.endsWith(TestStorage.entriesSuffix()))
+                    .forEach(CheckpointIT::flip);
             cluster.restart(2);
             // Until the snapshot arrives, the node has no data, so it must forward every read, even a read that accepts
             // stale data. After the snapshot arrives, a read may return an old value until the rest of the log is
@@ -445,7 +447,7 @@ class CheckpointIT {
         try (LocalCluster cluster = small(1, 1).startAndAwaitReady()) {
             fillUntilTheLogNeedsACheckpoint(cluster, random, expected, 0);
             cluster.stop(0);
-            List<Path> buckets = checkpointFiles(cluster, 0, name -> name.endsWith(".bucket"));
+            List<Path> buckets = checkpointFiles(cluster, 0, name -> name.endsWith(TestStorage.entriesSuffix()));
             Map<Path, byte[]> originals = new HashMap<>();
             for (Path file : buckets) {
                 originals.put(file, read(file));
@@ -455,7 +457,7 @@ class CheckpointIT {
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessageContaining(TestEngine.isBuiltIn() ? "shard 0" : "n0")
                     .hasMessageContaining("checkpoints/0/")
-                    .hasMessageContaining(".bucket, offset")
+                    .hasMessageContaining(TestStorage.entriesSuffix() + ", offset")
                     .hasMessageContaining("Restore");
             originals.forEach(CheckpointIT::write);
             cluster.restart(0);

@@ -9,6 +9,7 @@ import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.ShardLoadInfo;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.TestSettings;
+import io.elastickv.embedded.TestStorage;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import java.io.File;
 import java.io.IOException;
@@ -147,7 +148,7 @@ class DiskSpaceIT {
 
             // File names are ascending numbers, so the last bucket file belongs to the newest checkpoint.
             File newest = Arrays.stream(directory.listFiles())
-                    .filter(file -> file.getName().endsWith(".bucket"))
+                    .filter(file -> file.getName().endsWith(TestStorage.entriesSuffix()))
                     .max(Comparator.comparing(File::getName))
                     .orElseThrow();
             Files.write(newest.toPath(), new byte[(int) newest.length()]);

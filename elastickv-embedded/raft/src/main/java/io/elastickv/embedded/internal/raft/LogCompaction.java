@@ -17,6 +17,12 @@ final class LogCompaction {
      */
     private static final long FOLLOWING_NANOS = 2_000_000_000L;
 
+    /**
+     * A state on disk has frequent checkpoints and therefore a short log. From this size on, the log is also kept for
+     * an absent follower, which would otherwise need a large snapshot after each restart.
+     */
+    private static final long LARGE_STATE_BYTES = 16 << 20;
+
     private final ReplicaGroup group;
     private final RaftCore core;
     private final GroupSnapshots snapshots;
@@ -71,6 +77,7 @@ final class LogCompaction {
      */
     private long floor(boolean pressing) {
         long floor = Long.MAX_VALUE;
+        boolean keepsForAbsent = snapshots.isOnDisk() && snapshots.liveBytes() > LARGE_STATE_BYTES;
         if (core.role() == Role.LEADER) {
             for (PeerProgress peer : core.progress()) {
                 boolean follows = peer.state() == PeerProgress.State.REPLICATE
@@ -79,9 +86,7 @@ final class LogCompaction {
                 if (follows) {
                     snapshots.follows(MemberId.node(peer.peer()));
                 }
-                // A snapshot of a state on disk is so large that the log is also kept for a follower that is
-                // restarting.
-                if ((follows || snapshots.isOnDisk()) && !pressing) {
+                if ((follows || keepsForAbsent) && !pressing) {
                     floor = Math.min(floor, peer.matchIndex());
                 }
             }

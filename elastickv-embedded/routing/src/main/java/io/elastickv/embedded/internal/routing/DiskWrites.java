@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.shard.Prefetch;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.DiskAccess;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
+import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -22,6 +23,9 @@ final class DiskWrites {
 
     /** For each key of a waiting write, a future that completes when the key's latest write has been proposed. */
     private final Map<ByteKey, CompletableFuture<Boolean>> waiting = new HashMap<>();
+
+    private final ArrayDeque<Runnable> released = new ArrayDeque<>();
+    private boolean draining;
 
     DiskWrites(EventLoop loop, ShardStateMachine machine) {
         this.loop = loop;
@@ -46,10 +50,33 @@ final class DiskWrites {
         }
         CompletableFuture<Boolean> proposed = new CompletableFuture<>();
         keys.forEach(key -> waiting.put(key, proposed));
-        var unused = ready.whenComplete((result, failure) -> loop.executeUnlessEnded(() -> {
+        var unused = ready.whenComplete((result, failure) -> release(() -> {
             keys.forEach(key -> waiting.remove(key, proposed));
             proposed.complete(true);
             propose.run();
         }));
+    }
+
+    /**
+     * Runs a task and the tasks that it releases in one iteration of the loop, so that a hot key's backlog drains at
+     * once.
+     */
+    private void release(Runnable task) {
+        if (loop.inLoop() && draining) {
+            released.add(task);
+        } else {
+            loop.executeUnlessEnded(() -> drain(task));
+        }
+    }
+
+    private void drain(Runnable first) {
+        draining = true;
+        try {
+            for (Runnable task = first; task != null; task = released.poll()) {
+                task.run();
+            }
+        } finally {
+            draining = false;
+        }
     }
 }
