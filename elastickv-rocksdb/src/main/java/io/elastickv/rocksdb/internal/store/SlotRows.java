@@ -178,6 +178,10 @@ final class SlotRows implements SlotReader, AutoCloseable {
 
     /** Keeps the tally of a large range for its removal, or loads the keys of a small range. */
     void prepareRemoval(RangeTally tally) {
+        if (earliestExpiry != SlotState.NEVER) {
+            // The command also counts the expired keys, at a slightly later time.
+            forEachExpiring((millis, key) -> millis <= logTimeMillis);
+        }
         if (tally.counts().keys > RangeTally.SMALL_KEYS) {
             updateIfCurrent(() -> slot.tallies = Stream.concat(Stream.of(tally), slot.tallies.stream())
                     .distinct()

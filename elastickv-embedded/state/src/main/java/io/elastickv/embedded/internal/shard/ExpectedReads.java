@@ -188,7 +188,8 @@ final class ExpectedReads {
     private void addRead(byte[] key, boolean withValue) {
         int slot = KeySlot.of(key);
         addForSlot(slot, () -> {
-            if (store.describe(slot, key) != null && withValue) {
+            store.describe(slot, key);
+            if (withValue) { // Even for an absent key, the lookup needs a filter or a deletion marker from the disk.
                 store.get(slot, key);
             }
         });
