@@ -13,6 +13,8 @@ import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** A state machine that owns all slots, with a log index and a clock that tests control. */
 public final class ShardFixture implements AutoCloseable {
@@ -44,6 +46,17 @@ public final class ShardFixture implements AutoCloseable {
         byte[] encoded = CommandCodec.encode(new Envelope(session, openedMillis, sequence, ackedBelow, 0, command));
         CommandCodec.stampTime(encoded, nowMillis);
         return machine.apply(++index, encoded);
+    }
+
+    /** Applies an entry as a replica does, which first lets a store on disk load the entry's data. */
+    static CommandResult prepareAndApply(ShardStateMachine machine, long index, byte[] envelope) {
+        CompletableFuture<?> prepared = machine.prepare(envelope, List::of);
+        if (prepared != null) {
+            prepared.join();
+        }
+        return machine.store().disk() instanceof SlowDisk disk
+                ? disk.checkReads(machine, envelope, () -> machine.apply(index, envelope))
+                : machine.apply(index, envelope);
     }
 
     public CommandResult put(String key, String value) {

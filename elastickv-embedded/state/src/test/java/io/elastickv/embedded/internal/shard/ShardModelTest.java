@@ -28,19 +28,24 @@ import org.junit.jupiter.api.RepeatedTest;
  * Applies the same random log to a simple model and to state machines with different storage engines and layouts. All
  * of them must behave identically.
  */
-class ShardModelTest {
+public class ShardModelTest {
 
     private static final int COMMANDS = 6_000;
 
     @RepeatedTest(4)
     void allMachinesDoAsTheModelDoes() {
-        long seed = System.nanoTime();
-        Random random = new Random(seed);
+
         SlotRanges all = SlotRanges.of(0, 16383);
         List<ShardStateMachine> machines = List.of(
                 ShardStateMachine.create(1, 1, all, StorageKind.HEAP, new StorageOptions(16384, 64, 2, 64)),
                 ShardStateMachine.create(1, 1, all, StorageKind.OFF_HEAP, new StorageOptions(2048, 64, 2, 64)),
                 ShardStateMachine.create(1, 1, all, StorageKind.OFF_HEAP, new StorageOptions(256, 4096, 4, 4096)));
+        compareWithModel(System.nanoTime(), machines);
+    }
+
+    /** Runs the test on empty state machines that own all slots, and closes the state machines. */
+    public static void compareWithModel(long seed, List<ShardStateMachine> machines) {
+        Random random = new Random(seed);
         ShardModel model = new ShardModel();
         RandomCommands commands = new RandomCommands(random, model, 1_000);
         long clock = 100;
@@ -54,7 +59,7 @@ class ShardModelTest {
                 byte[] entry = CommandCodec.encode(new Envelope(0, 0, 0, time, command));
                 byte[] expected = ResultCodec.encode(model.apply(index, time, command));
                 for (ShardStateMachine machine : machines) {
-                    CommandResult result = machine.apply(index, entry.clone());
+                    CommandResult result = ShardFixture.prepareAndApply(machine, index, entry.clone());
                     if (command instanceof Command.EvictExpired) {
                         // Compare the state machines with each other instead of with the model. The model removes
                         // expired entries immediately, but the state machines remove an expired entry only when the

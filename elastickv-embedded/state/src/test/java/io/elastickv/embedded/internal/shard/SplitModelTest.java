@@ -3,13 +3,11 @@ package io.elastickv.embedded.internal.shard;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.storage.checkpoint.CaptureFailedException;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointWrite;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -20,7 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Compares random commands, retries, splits, merges, concurrent checkpoints and restarts with a model. */
 @Tag("slow")
 @Tag("ci")
-class SplitModelTest {
+public class SplitModelTest {
 
     private static final byte[] CONFIGURATION = "who".getBytes(UTF_8);
     private static final int SHARDS = 12;
@@ -39,15 +37,25 @@ class SplitModelTest {
         int seeds = Integer.getInteger("split.seeds", 15);
         int copiedWhileServing = 0;
         for (long seed = 1; seed <= seeds; seed++) {
-            try (SplitWorld world = new SplitWorld(seed, engine)) {
-                run(world, engine);
-                copiedWhileServing += world.copiedWhileServing;
-            }
+            StorageKind other = engine == StorageKind.HEAP ? StorageKind.OFF_HEAP : StorageKind.HEAP;
+            copiedWhileServing += compareWithModel(seed, ModelStorage.of(engine), ModelStorage.of(other));
         }
         assertThat(copiedWhileServing).isGreaterThanOrEqualTo(seeds);
     }
 
-    private static void run(SplitWorld world, StorageKind engine) throws Exception {
+    /**
+     * Runs one seed on a storage. The second replica of each shard uses the storage {@code other}.
+     *
+     * @return the number of merges whose copy started before the slots were given away
+     */
+    public static int compareWithModel(long seed, ModelStorage storage, ModelStorage other) throws Exception {
+        try (SplitWorld world = new SplitWorld(seed, storage, other)) {
+            run(world, storage);
+            return world.copiedWhileServing;
+        }
+    }
+
+    private static void run(SplitWorld world, ModelStorage storage) throws Exception {
         Map<Integer, CheckpointDirectory> directories = new TreeMap<>();
         Map<Integer, Writing> writing = new TreeMap<>();
         int compared = 0;
@@ -66,7 +74,7 @@ class SplitModelTest {
             } else if (what < 7) {
                 SplitWorld.Shard shard = world.anyShard();
                 if (!writing.containsKey(shard.id)) {
-                    writing.put(shard.id, begin(world, shard, directories));
+                    writing.put(shard.id, begin(world, shard, directories, storage));
                 }
             } else if (what < 10) {
                 ShardStateMachine machine = world.first.of(world.anyShard());
@@ -75,7 +83,7 @@ class SplitModelTest {
                 }
                 machine.maintain();
             } else if (what < 45) {
-                compared += step(world, writing, engine);
+                compared += step(world, writing, storage);
             }
             if (i % 250 == 249) {
                 world.check();
@@ -92,14 +100,18 @@ class SplitModelTest {
     }
 
     private static Writing begin(
-            SplitWorld world, SplitWorld.Shard shard, Map<Integer, CheckpointDirectory> directories) throws Exception {
+            SplitWorld world,
+            SplitWorld.Shard shard,
+            Map<Integer, CheckpointDirectory> directories,
+            ModelStorage storage)
+            throws Exception {
         CheckpointDirectory directory = directories.get(shard.id);
         if (directory == null) {
-            directory = CheckpointDirectory.open(new FaultyFiles(), Path.of("/data/checkpoints/" + shard.id), shard.id);
+            directory = storage.newDirectory(shard.id);
             directories.put(shard.id, directory);
         }
         ShardStateMachine machine = world.first.of(shard);
-        StateCapture capture = machine.beginCapture();
+        StateCapture capture = machine.beginCheckpoint();
         return new Writing(
                 shard.id,
                 capture,
@@ -109,7 +121,7 @@ class SplitModelTest {
     }
 
     /** Advances the checkpoints in progress, and returns how many of them were completed and verified. */
-    private static int step(SplitWorld world, Map<Integer, Writing> writing, StorageKind engine) throws Exception {
+    private static int step(SplitWorld world, Map<Integer, Writing> writing, ModelStorage storage) throws Exception {
         int compared = 0;
         for (Writing one : List.copyOf(writing.values())) {
             boolean more;
@@ -128,7 +140,7 @@ class SplitModelTest {
                 CheckpointManifest manifest = one.write().manifest();
                 one.write().abandon();
                 one.capture().close();
-                assertIsWhatWasCaptured(world, one, manifest, engine);
+                assertIsWhatWasCaptured(world, one, manifest, storage);
                 one.directory().retain(2);
                 compared++;
             }
@@ -138,11 +150,34 @@ class SplitModelTest {
 
     /** Loads the checkpoint into an empty state machine, and replays the later log entries, including splits. */
     private static void assertIsWhatWasCaptured(
-            SplitWorld world, Writing one, CheckpointManifest manifest, StorageKind engine) throws Exception {
-        ShardStateMachine machine =
-                ShardStateMachine.create(one.shard(), 99, SlotRanges.of(0, 16383), engine, world.options());
+            SplitWorld world, Writing one, CheckpointManifest manifest, ModelStorage storage) throws Exception {
+        // A database is also loaded into memory, and exported as it is for a snapshot.
+        switch (manifest.hasDatabase() ? world.random.nextInt(3) : 0) {
+            case 0 -> assertRestarts(world, one, one.directory(), manifest, storage);
+            case 1 -> assertRestarts(world, one, one.directory(), manifest, ModelStorage.of(StorageKind.HEAP));
+            default -> {
+                CheckpointDirectory exported = ModelStorage.of(StorageKind.HEAP).newDirectory(one.shard());
+                try (ShardStateMachine machine = storage.newMachine(one.shard(), 99, world.options());
+                        LoadedState loaded = machine.load(one.directory(), manifest);
+                        StateCapture capture = loaded.capture()) {
+                    CheckpointManifest snapshot = exported.write(capture, 3, CONFIGURATION);
+                    assertThat(snapshot.hasDatabase()).isFalse();
+                    assertRestarts(world, one, exported, snapshot, storage);
+                }
+            }
+        }
+    }
+
+    private static void assertRestarts(
+            SplitWorld world,
+            Writing one,
+            CheckpointDirectory directory,
+            CheckpointManifest manifest,
+            ModelStorage storage)
+            throws Exception {
+        ShardStateMachine machine = storage.newMachine(one.shard(), 99, world.options());
         try (SplitWorld.Replicas restarted = new SplitWorld.Replicas(machine, one.shard())) {
-            machine.install(machine.load(one.directory(), manifest), Runnable::run);
+            machine.install(machine.load(directory, manifest), Runnable::run);
             assertThat(SplitWorld.picture(machine))
                     .as("seed %d, shard %d", world.seed, one.shard())
                     .isEqualTo(one.expected());

@@ -21,7 +21,6 @@ import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryCodec;
 import io.elastickv.embedded.internal.command.query.QueryResult;
-import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -62,10 +61,6 @@ final class SplitWorld implements AutoCloseable {
     static final class Replicas implements SplitHost, AutoCloseable {
 
         final Map<Integer, ShardStateMachine> machines = new TreeMap<>();
-
-        Replicas(StorageKind engine, StorageOptions options) {
-            this(ShardStateMachine.create(0, 1, SlotRanges.of(0, 16383), engine, options), 0);
-        }
 
         Replicas(ShardStateMachine machine, int shard) {
             machine.onSplit(this);
@@ -154,11 +149,11 @@ final class SplitWorld implements AutoCloseable {
 
     private long clock = 1_000;
 
-    SplitWorld(long seed, StorageKind engine) {
+    SplitWorld(long seed, ModelStorage storage, ModelStorage other) {
         this.seed = seed;
         this.random = new Random(seed);
-        first = new Replicas(engine, options());
-        second = new Replicas(engine == StorageKind.HEAP ? StorageKind.OFF_HEAP : StorageKind.HEAP, options());
+        first = new Replicas(storage.newMachine(0, 1, options()), 0);
+        second = new Replicas(other.newMachine(0, 1, options()), 0);
         shards.put(0, new Shard(0, 1, SlotRanges.of(0, 16383), 0, new ShardModel(), random));
     }
 
@@ -286,7 +281,7 @@ final class SplitWorld implements AutoCloseable {
     private CommandResult apply(Shard shard, long session, long sequence, long ackedBelow, Command command) {
         shard.index += 1 + random.nextInt(2);
         byte[] envelope = CommandCodec.encode(new Envelope(session, sequence, ackedBelow, clock, command));
-        CommandResult result = first.of(shard).apply(shard.index, envelope.clone());
+        CommandResult result = ShardFixture.prepareAndApply(first.of(shard), shard.index, envelope.clone());
         byte[] encoded = ResultCodec.encode(result);
         assertThat(ResultCodec.encode(second.of(shard).apply(shard.index, envelope.clone())))
                 .as("seed %d: both replicas of shard %d: %s", seed, shard.id, command)
