@@ -3,7 +3,6 @@ package io.elastickv.embedded.internal.simulation;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
-import io.elastickv.api.KeySlot;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.command.Command;
@@ -30,8 +29,6 @@ import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.shard.SplitHost;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
-import io.elastickv.embedded.internal.storage.engine.StorageKind;
-import io.elastickv.embedded.internal.storage.memory.MemoryStore;
 import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -209,7 +206,7 @@ final class ElasticHost implements NodeStack.Host {
 
     @Override
     public ShardStateMachine machine(int shard, long epoch, SlotRanges owned) {
-        ShardStore store = new MemoryStore(StorageKind.HEAP, Replica.STORAGE, owned.first(), owned.last(), KeySlot::of);
+        ShardStore store = process.newStore(owned);
         return new ShardStateMachine(shard, epoch, owned, store, simulation.scenario.sessionLimits);
     }
 

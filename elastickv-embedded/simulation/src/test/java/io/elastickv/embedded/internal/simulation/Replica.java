@@ -18,6 +18,7 @@ import io.elastickv.embedded.internal.raft.contract.GroupListener;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots;
 import io.elastickv.embedded.internal.raft.contract.GroupTransport;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
+import io.elastickv.embedded.internal.raft.contract.ProposalCallback.Refusal;
 import io.elastickv.embedded.internal.raft.contract.ReadCallback;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.contract.StateMachine;
@@ -33,9 +34,13 @@ import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import io.elastickv.embedded.internal.storage.memory.MemoryStore;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A replica that is assembled as in a real node, and reports its actions to the {@link Oracle}. */
@@ -71,7 +76,7 @@ final class Replica implements StateMachine, GroupListener {
         SlotRanges owned = mutation.checksSlots()
                 ? scenario.slotsOf(groupId)
                 : SlotRanges.of(0, Keys.lastSlot(Keys.MAX_GROUPS - 1));
-        store = new MemoryStore(StorageKind.HEAP, STORAGE, owned.first(), owned.last(), KeySlot::of);
+        store = process.newStore(owned);
         machine = new ShardStateMachine(groupId, 1, owned, store, scenario.sessionLimits);
         ShardRecovery.Recovered recovered =
                 ShardRecovery.recover(groupId, member, initial, process.log, directory, machine, false);
@@ -91,7 +96,7 @@ final class Replica implements StateMachine, GroupListener {
                 process.pace,
                 process.figures,
                 process::nanos);
-        GroupSnapshots snapshots = mutation.snapshots(this, checkpoints);
+        GroupSnapshots snapshots = snapshots();
         group = new ReplicaGroup(
                 process.loop(),
                 core,
@@ -138,12 +143,28 @@ final class Replica implements StateMachine, GroupListener {
                 process.log.group(groupId),
                 new Transport(),
                 this,
-                mutation.snapshots(this, checkpoints),
+                snapshots(),
                 this,
                 preferredLeader,
                 recovered.start());
         configure();
         endpoint = new ShardEndpoint(group, machine, process::background);
+    }
+
+    private GroupSnapshots snapshots() {
+        GroupSnapshots real = simulation.mutation.snapshots(this, checkpoints);
+        if (process.slowDisk == null) {
+            return real;
+        }
+        // The simulated store writes bucket files, which the node would forever try to replace with a database.
+        return (GroupSnapshots) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {GroupSnapshots.class}, (proxy, method, arguments) -> {
+                    try {
+                        return method.getName().equals("areOutdated") ? false : method.invoke(real, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
     }
 
     private void configure() {
@@ -261,11 +282,22 @@ final class Replica implements StateMachine, GroupListener {
     // ---- StateMachine
 
     @Override
+    public boolean usesDisk() {
+        return machine.usesDisk();
+    }
+
+    @Override
+    public @Nullable CompletableFuture<?> prepare(byte[] payload, Supplier<List<byte[]>> following) {
+        return Objects.requireNonNull(process.slowDisk).prepare(machine, payload, following);
+    }
+
+    @Override
     public Object apply(long index, byte[] payload) {
         Object result;
         try {
             process.failToApplyIfAsked();
-            result = simulation.mutation.apply(this, index, payload);
+            Supplier<Object> apply = () -> simulation.mutation.apply(this, index, payload);
+            result = process.slowDisk == null ? apply.get() : process.slowDisk.checkReads(machine, payload, apply);
         } catch (RuntimeException e) {
             result = simulation.mutation.applyFailed(e);
         }

@@ -84,6 +84,9 @@ final class Scenario {
     /** Whether all clients pause periodically, so that groups become quiescent. */
     final boolean idles;
 
+    /** Whether the nodes with even numbers keep their stores on a simulated slow disk. */
+    final boolean slowStores;
+
     /** The maximum size of a log entry that carries merged data. This size is often smaller than a merge chunk. */
     final int entryBytes;
 
@@ -181,6 +184,7 @@ final class Scenario {
         boolean twoConnections = more.nextBoolean() && mutation == Mutation.NONE;
         maxSmallAppendBytes = twoConnections ? 100 + more.nextInt(500) : RaftConfig.MAX_SMALL_APPEND_BYTES;
         idles = seed % 3 == 0 && mutation == Mutation.NONE;
+        slowStores = seed % 7 >= 5 && mutation == Mutation.NONE;
     }
 
     private List<Fault> drawFaults(Set<Fault.Kind> only, SplittableRandom random) {

@@ -4,6 +4,7 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MICRO;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
+import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
 import io.elastickv.embedded.internal.node.checkpoint.Checkpointer;
@@ -16,8 +17,13 @@ import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.routing.ShardEndpoint;
+import io.elastickv.embedded.internal.shard.SlotRanges;
+import io.elastickv.embedded.internal.shard.SlowDisk;
 import io.elastickv.embedded.internal.simulation.SimulatedDisk.Unsynced;
+import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
+import io.elastickv.embedded.internal.storage.memory.MemoryStore;
 import io.elastickv.embedded.internal.transport.rpc.RpcHandler;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -58,6 +64,9 @@ final class SimProcess {
     /** Null if the scenario does not use the services. */
     final @Nullable ClientLayer client;
 
+    /** Null if the stores behave like stores in memory. */
+    final @Nullable SlowDisk slowDisk;
+
     private final SteppedLoop loop;
     private final SplittableRandom random;
     private final long nanosOffset;
@@ -89,6 +98,9 @@ final class SimProcess {
         this.random = random;
         this.connectionsBreak = random.nextBoolean();
         this.nextLoopTickNanos = simulation.time.now();
+        slowDisk = simulation.scenario.slowStores && node.number % 2 == 0
+                ? new SlowDisk(random.split(), this::readFromDisk, this::unforeseenRead)
+                : null;
         log.onFailure(cause -> failed("the write-ahead log failed: " + cause));
         loop = new SteppedLoop(node.name, log, this::nanos, node::wallMillis);
         fetcher = new SnapshotFetcher(
@@ -135,6 +147,24 @@ final class SimProcess {
     }
 
     // ---- replicas
+
+    /** Returns an empty store for a replica. */
+    ShardStore newStore(SlotRanges owned) {
+        ShardStore store = new MemoryStore(StorageKind.HEAP, Replica.STORAGE, owned.first(), owned.last(), KeySlot::of);
+        return slowDisk == null ? store : slowDisk.wrap(store);
+    }
+
+    private void readFromDisk(Runnable task) {
+        after(20 * MICRO + random.nextLong(random.nextInt(32) == 0 ? 200 * MILLI : 4 * MILLI), () -> {
+            task.run();
+            wake();
+        });
+    }
+
+    private void unforeseenRead(AssertionError read) {
+        simulation.trace = read;
+        simulation.oracle.violated("foreseen reads", String.valueOf(read.getMessage()));
+    }
 
     /**
      * Recovers a replica from the disk and starts the replica. {@code initial} is the Raft configuration that applies
