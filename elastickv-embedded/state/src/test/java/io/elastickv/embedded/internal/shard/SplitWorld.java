@@ -626,7 +626,8 @@ final class SplitWorld implements AutoCloseable {
             }
         }
         List<String> expiring = new ArrayList<>();
-        of.collectExpired(Long.MAX_VALUE, Integer.MAX_VALUE).forEach(key -> expiring.add(ShardModel.s(key)));
+        // The stores in memory treat the largest expiry time as "never", but the store on disk does not.
+        of.collectExpired(Long.MAX_VALUE - 1, Integer.MAX_VALUE).forEach(key -> expiring.add(ShardModel.s(key)));
         return new Picture(
                 of.appliedIndex(),
                 of.logTimeMillis(),
