@@ -58,6 +58,11 @@
             <type>test-jar</type>
             <scope>test</scope>
         </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-rocksdb</artifactId>
+            <scope>test</scope>
+        </dependency>
         <!-- The near cache needs Caffeine when the tests run on the unshaded classes of elastickv-embedded. -->
         <dependency>
             <groupId>com.github.ben-manes.caffeine</groupId>
@@ -193,6 +198,23 @@
                         <configuration>
                             <groups>alone</groups>
                             <forkCount>1</forkCount>
+                        </configuration>
+                    </execution>
+                    <execution>
+                        <id>disk</id>
+                        <goals>
+                            <goal>integration-test</goal>
+                            <goal>verify</goal>
+                        </goals>
+                        <configuration>
+                            <reportNameSuffix>disk</reportNameSuffix>
+                            <systemPropertyVariables>
+                                <elastickv.test.storage>DISK</elastickv.test.storage>
+                            </systemPropertyVariables>
+                            <includes combine.self="override">
+                                <include>io/elastickv/embedded/it/store/OffHeapStoreIT.java</include>
+                                <include>io/elastickv/embedded/it/node/CheckpointIT.java</include>
+                            </includes>
                         </configuration>
                     </execution>
                 </executions>

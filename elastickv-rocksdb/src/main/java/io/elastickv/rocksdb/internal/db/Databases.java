@@ -44,7 +44,8 @@ public final class Databases implements AutoCloseable {
     /** Lets one store at a time compact its deleted data. */
     public final Semaphore compaction = new Semaphore(1);
 
-    final Tuning tuning;
+    public final RowCache rows;
+final Tuning tuning;
     final WriteBuffers buffers;
     private final Path directory;
     private final Set<Database> open = ConcurrentHashMap.newKeySet();
@@ -84,7 +85,9 @@ public final class Databases implements AutoCloseable {
                 new SynchronousQueue<>(),
                 NodeThreads.named(node, "disk-worker"),
                 (task, pool) -> task.run());
-        tuning = new Tuning(memoryBytes);
+        long rowBytes = RowCache.shareOf(memoryBytes);
+rows = RowCache.shared(rowBytes);
+tuning = new Tuning(memoryBytes - rowBytes);
         buffers = new WriteBuffers(memoryBytes / 2, open, workers);
         LOG.info(
                 "node {}: RocksDB {} uses up to {} MiB for its cache and write buffers",
@@ -126,7 +129,7 @@ public final class Databases implements AutoCloseable {
         return DiskSpace.of(directory);
     }
 
-    /** Returns the memory that the cache, the indexes and the write buffers use. */
+    /** Returns the memory that RocksDB's cache, the indexes and the write buffers use. */
     public long memoryBytes() {
         references.acquire();
         try {

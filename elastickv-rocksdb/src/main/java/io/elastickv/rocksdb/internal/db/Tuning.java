@@ -50,8 +50,10 @@ final class Tuning implements AutoCloseable {
                 .setPartitionFilters(true)
                 .setCacheIndexAndFilterBlocks(true)
                 .setCacheIndexAndFilterBlocksWithHighPriority(true)
-                .setPinTopLevelIndexAndFilter(true));
-        database.setCompressionType(CompressionType.LZ4_COMPRESSION)
+                .setPinL0FilterAndIndexBlocksInCache(true).setPinTopLevelIndexAndFilter(true));
+        // Only the last level is compressed. It holds most of the data, and the other levels are rewritten more often.
+database.setCompressionType(CompressionType.NO_COMPRESSION).setBottommostCompressionType(CompressionType.LZ4_COMPRESSION)
+.setLevel0FileNumCompactionTrigger(6).setMaxBytesForLevelMultiplier(8)
                 .setTargetFileSizeBase(32 << 20)
                 .setMaxBytesForLevelBase(128 << 20)
                 .setCompactionReadaheadSize(512 << 10)
@@ -62,7 +64,7 @@ final class Tuning implements AutoCloseable {
         // RocksDB neither flushes nor stalls by itself. WriteBuffers decides both, so that a write never blocks.
         database.setWriteBufferManager(buffers)
                 .setWriteBufferSize(256 << 20)
-                .setArenaBlockSize(32 << 10)
+                .setArenaBlockSize(32 << 10).setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(1.0 / 8192).setAllowConcurrentMemtableWrite(false)
                 .setMaxWriteBufferNumber(1024)
                 .setLevel0SlowdownWritesTrigger(UNREACHABLE_FILES)
                 .setLevel0StopWritesTrigger(UNREACHABLE_FILES)

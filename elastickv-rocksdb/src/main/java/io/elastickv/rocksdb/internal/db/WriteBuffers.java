@@ -40,9 +40,9 @@ final class WriteBuffers {
         totalBytes.addAndGet(-bytes);
     }
 
-    /** Starts to flush the largest buffer, if the buffers that receive writes have reached half of the limit. */
+    /** Starts to flush the largest buffer, if the buffers that receive writes have reached 5/8 of the limit. */
     void flushIfDue() {
-        if (activeBytes.get() > limitBytes / 2 && choosing.compareAndSet(false, true)) {
+        if (activeBytes.get() > limitBytes / 8 * 5 && choosing.compareAndSet(false, true)) {
             workers.execute(() -> {
                 try {
                     databases.stream()

@@ -1,5 +1,9 @@
 package io.elastickv.rocksdb.internal.store;
 
+import io.elastickv.rocksdb.internal.db.RowCache;
+import io.elastickv.embedded.internal.storage.CachedReads;
+import java.util.function.Supplier;
+import java.util.concurrent.CompletableFuture;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
@@ -14,7 +18,12 @@ final class EntryWriter {
     /** The approximate disk space of an entry's rows beyond its key and value. */
     static final int ENTRY_OVERHEAD_BYTES = 64;
 
+    // A slot gets hash rows when it exceeds one of these limits.
+    private static final int MAX_SORTED_KEYS = 1_000;
+    private static final int MAX_SORTED_KEY_BYTES = 1_024;
+
     private final Contents contents;
+    private CompletableFuture<?> loading = CompletableFuture.completedFuture(true);
 
     /** The changes that the copy for a split has missed, or null if no split is being prepared. */
     private @Nullable List<Changes> recorded;
@@ -47,14 +56,9 @@ final class EntryWriter {
         slot.changes.incrementAndGet();
         Changes changes = new Changes();
         byte[] infoRow = Rows.INFO.row(slot.number, key);
-        if (entry == null || info == null) {
-            changes.delete(Rows.VALUE.row(slot.number, key));
-            changes.delete(infoRow);
-            slot.removals++;
-        } else {
-            changes.put(Rows.VALUE.row(slot.number, key), Rows.encode(entry));
-            changes.put(infoRow, Rows.encode(info));
-        }
+        setRow(slot, Rows.VALUE.row(slot.number, key), entry == null ? Rows.NOTHING : Rows.encode(entry), changes);
+        setRow(slot, infoRow, info == null ? Rows.NOTHING : Rows.encode(info), changes);
+        slot.removals += entry == null ? 1 : 0;
         if (old == null) {
             contents.emptyRanges.inserted(infoRow);
         }
@@ -68,10 +72,42 @@ final class EntryWriter {
         slot.forgetTallies(interval -> interval.contains(key));
         if (SlotState.isResident(key)) {
             contents.setResident(slot, key, entry);
-        } else {
-            slot.remember(key, info);
+        }
+        if (old == null && !slot.hasHashRows && (slot.counts.keys > MAX_SORTED_KEYS || key.length > MAX_SORTED_KEY_BYTES)) {
+            addHashRows(slot, slot.counts.keys >= 2 * MAX_SORTED_KEYS || key.length > MAX_SORTED_KEY_BYTES);
         }
         return old;
+    }
+
+    /** Indexes a slot that has become large. Unless that is urgent, uncached keys are left to another thread. */
+    private void addHashRows(SlotState slot, boolean urgent) {
+        Supplier<List<byte[]>> keys = () -> contents.read(slot.number, view -> view.keys(KeyInterval.ALL, false, 2 * MAX_SORTED_KEYS));
+        try {
+            Changes changes = new Changes();
+            (urgent ? keys.get() : CachedReads.call(keys)).stream()
+                    .filter(key -> !ReservedKeys.isServiceState(key))
+                    .forEach(key -> changes.put(Rows.hashRow(slot.number, key), Rows.NOTHING));
+            write(changes);
+            slot.hasHashRows = true;
+        } catch (CachedReads.Miss e) {
+            if (loading.isDone()) {
+                loading = CompletableFuture.supplyAsync(keys, contents.node.readers()).thenRunAsync(() -> contents.update(() -> {
+                    if (contents.slot(slot.number) == slot && !slot.hasHashRows) {
+                        addHashRows(slot, false);
+                    }
+                }), contents.node.readers());
+            }
+        }
+    }
+
+    /** Writes a row, or deletes the row if the value is empty. */
+    private void setRow(SlotState slot, byte[] row, byte[] value, Changes changes) {
+        contents.node.rows.put(slot.generation, row, value);
+        if (value.length == 0) {
+            changes.delete(row);
+        } else {
+            changes.put(row, value);
+        }
     }
 
     private void changePresence(SlotState slot, byte[] key, boolean added, Changes changes) {
@@ -79,8 +115,8 @@ final class EntryWriter {
         if (group != null) {
             contents.groups.add(group, slot.number, added ? 1 : -1);
         }
-        if (ReservedKeys.isServiceState(key)) {
-            return; // No scan returns such keys.
+        if (!slot.hasHashRows || ReservedKeys.isServiceState(key)) {
+return;
         }
         if (added) {
             changes.put(Rows.hashRow(slot.number, key), Rows.NOTHING);
@@ -137,7 +173,7 @@ final class EntryWriter {
             for (Rows kind : List.of(Rows.VALUE, Rows.INFO)) {
                 changes.deleteRange(kind.row(slot.number, keys.from()), kind.endOf(slot.number, keys));
             }
-            slot.staleKeys += tally.counts().keys;
+            slot.staleKeys += slot.hasHashRows ? tally.counts().keys : tally.counts().expiringKeys;
             slot.removals += tally.counts().keys;
         }
         write(changes);
@@ -145,7 +181,7 @@ final class EntryWriter {
         tally.groups().forEach((group, count) -> contents.groups.add(group, slot.number, -count));
         slot.residentKeys(keys, false, Integer.MAX_VALUE).forEach(key -> contents.setResident(slot, key, null));
         slot.forgetTallies(keys::overlaps);
-        slot.recentKey = null;
+        slot.generation = RowCache.newGeneration();
     }
 
     /** Removes all entries. */

@@ -1,5 +1,6 @@
 package io.elastickv.rocksdb.internal.store;
 
+import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.command.field.ScanPosition;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
@@ -38,8 +39,16 @@ final class HashScan {
             byte[] from = Rows.hashRow(slot, space, Math.max(0, fromOrder - start), Rows.NOTHING);
             byte[] to = Rows.hashRow(slot, space, endOrder - start, Rows.NOTHING);
             store.contents.read(slot, view -> {
-                view.walk(from, to, false, (row, cursor) -> visit(view, Rows.HASH.keyOf(row)));
-                return true;
+                if (view.hasHashRows) {
+                    view.walk(from, to, false, (row, cursor) -> visit(view, Rows.HASH.keyOf(row)));
+                    return true;
+                }
+                return view.keys(KeyInterval.withPrefix(prefix), false, Integer.MAX_VALUE).stream()
+                        .filter(key -> !ReservedKeys.isServiceState(key))
+                        .map(key -> Rows.hashRow(view.number, key))
+                        .filter(new KeyInterval(from, to)::contains)
+                        .sorted(KeyInterval.order(false))
+                        .allMatch(row -> visit(view, Rows.HASH.keyOf(row)));
             });
             slot = store.nextSlot(slot + 1, prefix);
         }

@@ -21,7 +21,7 @@ enum Rows {
     /** Orders the keys that expire by their expiry times. */
     EXPIRY(2),
 
-    /** Orders the keys for scans, by their spaces and hashes. */
+    /** Orders the keys of a large slot for scans, by their spaces and hashes. */
     HASH(3);
 
     static final byte[] NOTHING = {};

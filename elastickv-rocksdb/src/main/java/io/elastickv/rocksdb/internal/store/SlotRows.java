@@ -36,9 +36,12 @@ final class SlotRows implements SlotReader, AutoCloseable {
     /** Whether expiry and hash rows may belong to keys that no longer exist. */
     final boolean hasStaleRows;
 
+final boolean hasHashRows;
+
     private final Contents contents;
     private final SlotState slot;
     private final long changes;
+private final long generation;
     private final long logTimeMillis;
     private final long earliestExpiry;
     private final boolean hasManyRemovals;
@@ -54,9 +57,11 @@ final class SlotRows implements SlotReader, AutoCloseable {
         this.slot = slot;
         this.number = slot.number;
         this.changes = slot.changes.get();
+this.generation = slot.generation;
         this.logTimeMillis = contents.logTimeMillis;
         this.earliestExpiry = slot.counts.expiringKeys == 0 ? SlotState.NEVER : slot.earliestExpiry;
-        this.hasStaleRows = slot.staleKeys > 0;
+        this.hasHashRows = slot.hasHashRows;
+this.hasStaleRows = slot.staleKeys > 0;
         this.hasManyRemovals = slot.removals >= MANY_REMOVALS;
         this.source = slot.counts.keys == 0 && !hasStaleRows
                 ? null
@@ -104,28 +109,32 @@ final class SlotRows implements SlotReader, AutoCloseable {
                 return entry;
             }
         }
-        byte[] bytes = source == null ? null : source.get(Rows.VALUE.row(number, key));
+        byte[] bytes = lookUp(Rows.VALUE.row(number, key));
         return bytes == null ? null : Rows.decodeValue(bytes);
     }
 
     @Override
     public @Nullable EntryInfo describe(byte[] key) {
-        if (source == null || SlotState.isResident(key)) {
+        if (SlotState.isResident(key)) {
             StoredValue entry = get(key);
             return entry == null ? null : Rows.infoOf(entry);
         }
-        contents.lock.lock();
-        try {
-            if (isCurrent() && Arrays.equals(key, slot.recentKey)) {
-                return slot.recentInfo;
-            }
-        } finally {
-            contents.lock.unlock();
+        byte[] bytes = lookUp(Rows.INFO.row(number, key));
+        return bytes == null ? null : Rows.decodeInfo(bytes);
+    }
+
+    /** Reads a row through the row cache, in which an empty value stands for an absent row. */
+    private byte @Nullable [] lookUp(byte[] row) {
+        if (source == null) {
+            return null;
         }
-        byte[] bytes = source.get(Rows.INFO.row(number, key));
-        EntryInfo info = bytes == null ? null : Rows.decodeInfo(bytes);
-        updateIfCurrent(() -> slot.remember(key, info));
-        return info;
+        byte[] cached = contents.node.rows.get(generation, row);
+        if (cached != null && isCurrent()) {
+            return cached.length == 0 ? null : cached;
+        }
+        byte[] stored = source.get(row);
+        updateIfCurrent(() -> contents.node.rows.put(generation, row, stored == null ? Rows.NOTHING : stored));
+        return stored;
     }
 
     @Override

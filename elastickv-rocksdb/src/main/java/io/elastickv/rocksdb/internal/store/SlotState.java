@@ -1,5 +1,6 @@
 package io.elastickv.rocksdb.internal.store;
 
+import io.elastickv.rocksdb.internal.db.RowCache;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.common.KeyInterval;
@@ -23,7 +24,7 @@ final class SlotState {
             List.of(kinds('a', ReservedKeys.FUNCTION_RESULTS), kinds(ReservedKeys.FUNCTION_RESULTS + 1, 'z'));
 
     private static final int RESIDENT_OVERHEAD_BYTES = 120;
-    private static final int MAX_RECENT_KEY_BYTES = 128;
+    
 
     final int number;
     final Counts counts = new Counts();
@@ -37,7 +38,10 @@ final class SlotState {
     /** The earliest expiry time that has been written since the last search for expired keys began. */
     long earliestNewExpiry = NEVER;
 
-    /** The number of keys whose expiry and hash rows a range deletion has left behind. */
+    /** Whether the slot has hash rows. A scan of a small slot sorts the keys instead. */
+boolean hasHashRows;
+
+/** The number of keys whose expiry and hash rows a range deletion has left behind. */
     long staleKeys;
 
     /** The size of the entries that were deleted since the slot was last compacted. */
@@ -55,11 +59,8 @@ final class SlotState {
 
     long residentBytes;
 
-    /** The key that was used last. A write looks its key up several times before it is applied. */
-    byte @Nullable [] recentKey;
-
-    @Nullable
-    EntryInfo recentInfo;
+    /** Identifies the slot's rows in the row cache. */
+long generation = RowCache.newGeneration();
 
     /** The ranges that are about to be deleted, and that have not changed since they were counted. */
     List<RangeTally> tallies = List.of();
@@ -114,10 +115,7 @@ final class SlotState {
         return entry == null ? 0 : (long) RESIDENT_OVERHEAD_BYTES + key.length + entry.value().length;
     }
 
-    void remember(byte[] key, @Nullable EntryInfo info) {
-        recentKey = key.length <= MAX_RECENT_KEY_BYTES ? key : null;
-        recentInfo = info;
-    }
+    
 
     void forgetTallies(Predicate<KeyInterval> changed) {
         if (!tallies.isEmpty()) {
@@ -136,7 +134,7 @@ final class SlotState {
         out.putVarint(counts.expiringKeys == 0 ? 0 : earliestExpiry)
                 .putVarint(staleKeys)
                 .putVarint(deletedBytes)
-                .putBoolean(resident != null);
+                .putBoolean(hasHashRows).putBoolean(resident != null);
     }
 
     /** Reads the counters, and returns whether the slot has resident entries. */
@@ -146,6 +144,7 @@ final class SlotState {
         earliestExpiry = expiry == 0 ? NEVER : expiry;
         staleKeys = in.getNumber(Long.MAX_VALUE);
         deletedBytes = in.getNumber(Long.MAX_VALUE);
-        return in.getNumber(1) == 1;
+        hasHashRows = in.getNumber(1) == 1;
+return in.getNumber(1) == 1;
     }
 }

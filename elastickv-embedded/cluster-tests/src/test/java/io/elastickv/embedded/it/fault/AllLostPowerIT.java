@@ -213,7 +213,7 @@ class AllLostPowerIT {
         try (Stream<Path> files = tree(from)) {
             // The node is running, so a temporary file may be renamed before it can be copied.
             for (Path file : files.filter(which)
-                    .filter(each -> !each.toString().endsWith(".tmp"))
+                    .filter(each -> !each.toString().endsWith(".tmp") && !each.startsWith(from.resolve("disk")))
                     .toList()) {
                 Path target = to.resolve(from.relativize(file));
                 if (Files.isDirectory(file)) {
