@@ -67,5 +67,11 @@
             <artifactId>lettuce-core</artifactId>
             <scope>test</scope>
         </dependency>
+        <!-- Lets the tests run with -Delastickv.test.storage=DISK. -->
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-rocksdb</artifactId>
+            <scope>test</scope>
+        </dependency>
     </dependencies>
 </project>

@@ -45,6 +45,12 @@
         </dependency>
         <dependency>
             <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-rocksdb</artifactId>
+            <scope>runtime</scope>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
             <artifactId>elastickv-status</artifactId>
         </dependency>
         <!-- Overrides the test scope of the parent POM. -->
@@ -81,6 +87,18 @@
                         </goals>
                         <configuration>
                             <outputFile>${project.build.directory}/elastickv-demo.jar</outputFile>
+                            <!-- The demo has RocksDB only for the common platforms. -->
+                            <filters combine.children="append">
+                                <filter>
+                                    <artifact>org.rocksdb:rocksdbjni</artifact>
+                                    <includes>
+                                        <include>org/**</include>
+                                        <include>*linux64.so</include>
+                                        <include>*linux-aarch64.so</include>
+                                        <include>*osx-arm64.jnilib</include>
+                                    </includes>
+                                </filter>
+                            </filters>
                             <transformers>
                                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
                                 <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
@@ -105,6 +123,11 @@
                         </goals>
                         <configuration>
                             <outputFile>${project.build.directory}/elastickv-client.jar</outputFile>
+                            <artifactSet>
+                                <excludes>
+                                    <exclude>*:*rocksdb*</exclude>
+                                </excludes>
+                            </artifactSet>
                             <transformers>
                                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
                                 <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -190,6 +191,35 @@ final class DiskStorageIT {
                         .untilAsserted(() -> store.put(key(KEYS), value(0, 0)));
                 assertReplicasHold(cluster, 1, 0);
             }
+        }
+    }
+
+    @Test
+    void aPutDoesNotOvertakeARangeDeletionThatWaitsForTheDisk() {
+        try (LocalCluster cluster = LocalCluster.builder()
+                .nodes(1)
+                .shards(1)
+                .storage(StorageEngine.DISK)
+                .customize((i, builder) -> builder.checkpoints(256 << 10, 2 << 20))
+                .startAndAwaitReady()) {
+            IntStream.range(0, KEYS).forEach(i -> cluster.store(0).put(Bytes.utf8("{" + i + "}old"), value(i, 0)));
+            await().atMost(PATIENCE)
+                    .until(() -> !checkpointFiles(cluster, 0, ".manifest").isEmpty());
+            cluster.stop(0);
+            cluster.restart(0).awaitReady(PATIENCE);
+            KeyValueStore store = cluster.store(0);
+            store.delete(key(0)); // Opens the client's session.
+
+            for (int i = 0; i < KEYS; i++) {
+                CompletableFuture.allOf(
+                                store.partition(Bytes.utf8("{" + i + "}"))
+                                        .async()
+                                        .delete(),
+                                store.async().put(Bytes.utf8("{" + i + "}new"), Bytes.utf8("value")))
+                        .join();
+            }
+
+            assertThat(store.size()).isEqualTo(KEYS);
         }
     }
 

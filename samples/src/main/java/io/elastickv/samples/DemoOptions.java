@@ -199,8 +199,8 @@ final class DemoOptions {
 
     @Option(
             names = "--storage",
-            paramLabel = "off-heap|heap",
-            description = "Where values are kept in memory. Default: off-heap if the JVM allows it")
+            paramLabel = "off-heap|heap|disk",
+            description = "Where values are kept. Default: off-heap if the JVM allows it")
     private @Nullable StorageEngine storage;
 
     /**

@@ -56,7 +56,7 @@ import org.springframework.util.unit.DataSize;
  * @param shards Initial number of shards of a new cluster. Default: 8.
  * @param replicationFactor Number of replicas of each shard in a new cluster. Default: 3.
  * @param durability How durable a write must be before it is acknowledged. Default: fsync.
- * @param storage Where values are kept in memory. Default: off-heap if the JVM allows it.
+ * @param storage Where values are kept; disk needs elastickv-rocksdb. Default: off-heap if the JVM allows it.
  * @param requestTimeout Maximum duration of an operation. Default: 5s.
  * @param electionTimeout Time without a message from the leader after which an election starts. Default: 1s.
  * @param replaceDeadNodesAfter Time after which the replicas of an unreachable node are rebuilt on other nodes.

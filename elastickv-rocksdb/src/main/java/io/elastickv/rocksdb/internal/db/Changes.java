@@ -12,15 +12,13 @@ public final class Changes {
     /** The approximate memory of a row in a write buffer, without its key and value. */
     private static final int ROW_BYTES = 32;
 
-    /** Range deletions in a write buffer slow down every read. Counting each as this many bytes hastens the flush. */
-    private static final int RANGE_BYTES = 16 << 10;
-
     private interface Change {
         void addTo(WriteBatch batch) throws RocksDBException;
     }
 
     private final List<Change> changes = new ArrayList<>(4);
     private long bytes;
+    private int ranges;
 
     public void put(byte[] row, byte[] value) {
         changes.add(batch -> batch.put(row, value));
@@ -35,7 +33,12 @@ public final class Changes {
     /** Deletes the rows from {@code from}, inclusive, to {@code to}, exclusive. */
     public void deleteRange(byte[] from, byte[] to) {
         changes.add(batch -> batch.deleteRange(from, to));
-        bytes += RANGE_BYTES + from.length + to.length;
+        ranges++;
+        bytes += ROW_BYTES + from.length + to.length;
+    }
+
+    int ranges() {
+        return ranges;
     }
 
     long bytes() {

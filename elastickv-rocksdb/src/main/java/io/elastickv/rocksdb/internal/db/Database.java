@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.files.FileTrees;
 import io.elastickv.embedded.internal.storage.CachedReads;
 import io.elastickv.embedded.internal.storage.CorruptStoreException;
 import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
+import io.elastickv.embedded.internal.storage.engine.NativeHeap;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -86,7 +87,7 @@ public final class Database implements Source, AutoCloseable {
     public void write(Changes changes) {
         run(rocks -> {
             changes.writeTo(rocks, node.tuning.writes);
-            flushes.written(changes.bytes());
+            flushes.written(changes.bytes(), changes.ranges());
         });
     }
 
@@ -158,9 +159,10 @@ public final class Database implements Source, AutoCloseable {
 
     private RuntimeException failed(RocksDBException error) {
         if (codeOf(error) == Status.Code.Incomplete && CachedReads.areRequired()) {
+            NativeHeap.freed(Tuning.BLOCK_BYTES); // Loading the block will evict another block.
             return new CachedReads.Miss();
         }
-        StorageException translated = translate(error);
+        StorageException translated = translate(error, true);
         if (translated instanceof CorruptStoreException) {
             node.suspect(slots, translated);
         }
@@ -168,11 +170,15 @@ public final class Database implements Source, AutoCloseable {
         return translated;
     }
 
-    static StorageException translate(RocksDBException error) {
+    /**
+     * Converts an error. An I/O error counts as corruption only if {@code reading}, and if it has no other known cause.
+     */
+    static StorageException translate(RocksDBException error, boolean reading) {
         IOException cause = new IOException(error.getMessage(), error);
         Optional<String> advice = FileErrors.advice(cause);
         String message = "RocksDB reports: " + error.getMessage() + ". " + advice.orElse("Check the disk") + ".";
-        boolean unreadable = codeOf(error) == Status.Code.Corruption || codeOf(error) == Status.Code.IOError;
+        boolean unreadable =
+                codeOf(error) == Status.Code.Corruption || (reading && codeOf(error) == Status.Code.IOError);
         return unreadable && advice.isEmpty()
                 ? new CorruptStoreException(message, cause)
                 : new StorageException(message, cause);

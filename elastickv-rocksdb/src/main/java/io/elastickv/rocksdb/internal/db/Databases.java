@@ -34,6 +34,9 @@ import org.slf4j.LoggerFactory;
  * <p>The directory holds only working copies, which the next start deletes. All durable data is in checkpoints.
  */
 public final class Databases implements AutoCloseable {
+    public static final int LARGE_VALUE_BYTES = 256 << 10;
+
+    private static final String READER = "disk-reader";
     private static final Logger LOG = LoggerFactory.getLogger(Databases.class);
     private static final int READERS = 16;
     private static final long CLOSE_SECONDS = 30;
@@ -44,8 +47,11 @@ public final class Databases implements AutoCloseable {
     /** Lets one store at a time compact its deleted data. */
     public final Semaphore compaction = new Semaphore(1);
 
+    /** Lets one of the readers at a time read a large value, so that the readers together need little memory. */
+    public final Object largeValues = new Object();
+
     public final RowCache rows;
-final Tuning tuning;
+    final Tuning tuning;
     final WriteBuffers buffers;
     private final Path directory;
     private final Set<Database> open = ConcurrentHashMap.newKeySet();
@@ -74,7 +80,7 @@ final Tuning tuning;
                 10,
                 TimeUnit.SECONDS,
                 new LinkedBlockingQueue<>(),
-                NodeThreads.named(node, "disk-reader"),
+                NodeThreads.named(node, READER),
                 (task, pool) -> task.run());
         readers.allowCoreThreadTimeOut(true);
         workers = new ThreadPoolExecutor(
@@ -86,8 +92,8 @@ final Tuning tuning;
                 NodeThreads.named(node, "disk-worker"),
                 (task, pool) -> task.run());
         long rowBytes = RowCache.shareOf(memoryBytes);
-rows = RowCache.shared(rowBytes);
-tuning = new Tuning(memoryBytes - rowBytes);
+        rows = RowCache.shared(rowBytes);
+        tuning = new Tuning(memoryBytes - rowBytes);
         buffers = new WriteBuffers(memoryBytes / 2, open, workers);
         LOG.info(
                 "node {}: RocksDB {} uses up to {} MiB for its cache and write buffers",
@@ -115,6 +121,11 @@ tuning = new Tuning(memoryBytes - rowBytes);
         return readers;
     }
 
+    /** Returns whether the current thread is one of the {@link #readers}. */
+    public static boolean isReader() {
+        return Thread.currentThread().getName().contains(READER);
+    }
+
     /** Returns an executor that starts every task at once. Each database runs only a few tasks at a time. */
     public Executor workers() {
         return workers;
@@ -122,6 +133,9 @@ tuning = new Tuning(memoryBytes - rowBytes);
 
     /** Returns an unused path among the working files. */
     public Path newPath() {
+        if (directory.toFile().mkdir()) {
+            LOG.warn("{} was deleted while the node was running, and has been created again", directory);
+        }
         return directory.resolve(UUID.randomUUID().toString());
     }
 
@@ -148,7 +162,7 @@ tuning = new Tuning(memoryBytes - rowBytes);
         } catch (RocksDBException e) {
             FileTrees.deleteQuietly(path);
             references.release();
-            throw Database.translate(e);
+            throw Database.translate(e, false);
         }
         open.add(database);
         if (readers.isShutdown()) {

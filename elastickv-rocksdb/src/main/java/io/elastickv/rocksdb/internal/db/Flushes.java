@@ -3,6 +3,7 @@ package io.elastickv.rocksdb.internal.db;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -28,9 +29,13 @@ public final class Flushes {
 
     private static final long BACKLOG_POLL_NANOS = 50_000_000;
 
+    /** After a range deletion, the next read sorts all range deletions in the write buffer. */
+    private static final int MAX_RANGES = 1_024;
+
     private final Databases node;
     private final Database database;
     private final AtomicLong activeBytes = new AtomicLong();
+    private final AtomicInteger activeRanges = new AtomicInteger();
     private final AtomicBoolean watching = new AtomicBoolean();
     private volatile long backlog;
 
@@ -42,7 +47,11 @@ public final class Flushes {
         this.database = database;
     }
 
-    void written(long bytes) {
+    void written(long bytes, int ranges) {
+        if (ranges > 0 && activeRanges.addAndGet(ranges) >= MAX_RANGES) {
+            activeRanges.set(0);
+            node.workers().execute(this::flush);
+        }
         activeBytes.addAndGet(bytes);
         node.buffers.written(bytes);
     }
@@ -142,6 +151,7 @@ public final class Flushes {
     }
 
     private long takeActiveBytes() {
+        activeRanges.set(0);
         long bytes = activeBytes.getAndSet(0);
         node.buffers.flushStarted(bytes);
         return bytes;

@@ -157,10 +157,11 @@ public record Image(Path directory, NavigableMap<String, Long> files, long check
     public void scan(byte[] from, byte[] to, Scan scan) throws IOException {
         try (Tuning tuning = new Tuning(8 << 20);
                 RocksDB db = RocksDB.openReadOnly(tuning.database.setCreateIfMissing(false), directory.toString());
-                Cursor cursor = new Cursor(db, tuning.reads, from, to, true, Database::translate, () -> {})) {
+                Cursor cursor =
+                        new Cursor(db, tuning.reads, from, to, true, e -> Database.translate(e, true), () -> {})) {
             scan.read(cursor);
         } catch (RocksDBException e) {
-            throw Database.translate(e);
+            throw Database.translate(e, false);
         }
     }
 }

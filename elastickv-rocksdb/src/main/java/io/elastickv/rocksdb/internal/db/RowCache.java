@@ -1,11 +1,11 @@
 package io.elastickv.rocksdb.internal.db;
 
+import java.lang.ref.WeakReference;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import java.nio.ByteBuffer;
-import java.lang.ref.WeakReference;
 
 /**
  * Caches small rows in front of RocksDB, where even a cached row costs a native call and a search of several files.
@@ -40,7 +40,8 @@ public final class RowCache {
 
     /** Returns the part of a node's memory that the cache uses. */
     static long shareOf(long memoryBytes) {
-        return Math.min(Math.min(MAX_BYTES, memoryBytes / 5), Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+        return Math.min(
+                Math.min(MAX_BYTES, memoryBytes / 5), Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
     }
 
     /** Returns the one cache for all nodes of this JVM, which share the heap. The first node chooses the size. */
@@ -111,7 +112,12 @@ public final class RowCache {
                 position = bytes > left ? end + left : end;
                 end = position + bytes;
             }
-            at(position).putLong(generation).putShort((short) key.length).putShort((short) value.length).put(key).put(value);
+            at(position)
+                    .putLong(generation)
+                    .putShort((short) key.length)
+                    .putShort((short) value.length)
+                    .put(key)
+                    .put(value);
             cells[cell] = position << TAG_BITS | (hash & 0xff);
         }
 
@@ -124,7 +130,8 @@ public final class RowCache {
                 if ((byte) cells[cell] == (byte) hash && position >= end - capacity) {
                     ByteBuffer row = at(position);
                     int start = row.position() + HEADER_BYTES;
-                    if (row.getLong() == generation && Arrays.equals(row.array(), start, start + row.getShort(), key, 0, key.length)) {
+                    if (row.getLong() == generation
+                            && Arrays.equals(row.array(), start, start + row.getShort(), key, 0, key.length)) {
                         return cell;
                     }
                 }

@@ -19,6 +19,7 @@ import org.rocksdb.WriteOptions;
 
 /** The options and the memory that all databases of a node share. */
 final class Tuning implements AutoCloseable {
+    static final int BLOCK_BYTES = 8 << 10;
     private static final int UNREACHABLE_FILES = 1 << 20;
 
     final Options database = new Options();
@@ -42,18 +43,22 @@ final class Tuning implements AutoCloseable {
         database.setTableFormatConfig(new BlockBasedTableConfig()
                 .setFormatVersion(6)
                 .setBlockCache(cache)
-                .setBlockSize(8 << 10)
+                .setBlockSize(BLOCK_BYTES)
                 .setBlockSizeDeviation(
                         99) // A large value starts a new block, so that reading its neighbors stays cheap.
                 .setFilterPolicy(filter)
                 .setIndexType(IndexType.kTwoLevelIndexSearch)
                 .setPartitionFilters(true)
+                .setMetadataBlockSize(32 << 10)
                 .setCacheIndexAndFilterBlocks(true)
                 .setCacheIndexAndFilterBlocksWithHighPriority(true)
-                .setPinL0FilterAndIndexBlocksInCache(true).setPinTopLevelIndexAndFilter(true));
+                .setPinL0FilterAndIndexBlocksInCache(true)
+                .setPinTopLevelIndexAndFilter(true));
         // Only the last level is compressed. It holds most of the data, and the other levels are rewritten more often.
-database.setCompressionType(CompressionType.NO_COMPRESSION).setBottommostCompressionType(CompressionType.LZ4_COMPRESSION)
-.setLevel0FileNumCompactionTrigger(6).setMaxBytesForLevelMultiplier(8)
+        database.setCompressionType(CompressionType.NO_COMPRESSION)
+                .setBottommostCompressionType(CompressionType.LZ4_COMPRESSION)
+                .setLevel0FileNumCompactionTrigger(6)
+                .setMaxBytesForLevelMultiplier(8)
                 .setTargetFileSizeBase(32 << 20)
                 .setMaxBytesForLevelBase(128 << 20)
                 .setCompactionReadaheadSize(512 << 10)
@@ -64,7 +69,10 @@ database.setCompressionType(CompressionType.NO_COMPRESSION).setBottommostCompres
         // RocksDB neither flushes nor stalls by itself. WriteBuffers decides both, so that a write never blocks.
         database.setWriteBufferManager(buffers)
                 .setWriteBufferSize(256 << 20)
-                .setArenaBlockSize(32 << 10).setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(1.0 / 8192).setAllowConcurrentMemtableWrite(false)
+                .setArenaBlockSize(32 << 10)
+                .setMemtableWholeKeyFiltering(true)
+                .setMemtablePrefixBloomSizeRatio(1.0 / 8192)
+                .setAllowConcurrentMemtableWrite(false)
                 .setMaxWriteBufferNumber(1024)
                 .setLevel0SlowdownWritesTrigger(UNREACHABLE_FILES)
                 .setLevel0StopWritesTrigger(UNREACHABLE_FILES)

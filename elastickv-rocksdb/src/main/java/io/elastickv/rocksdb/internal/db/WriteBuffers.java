@@ -1,5 +1,6 @@
 package io.elastickv.rocksdb.internal.db;
 
+import io.elastickv.embedded.internal.storage.engine.NativeHeap;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.concurrent.Executor;
@@ -38,6 +39,7 @@ final class WriteBuffers {
 
     void released(long bytes) {
         totalBytes.addAndGet(-bytes);
+        NativeHeap.freed(bytes);
     }
 
     /** Starts to flush the largest buffer, if the buffers that receive writes have reached 5/8 of the limit. */

@@ -33,12 +33,16 @@ final class Contents {
 
     volatile long logTimeMillis;
 
+    /** Whether the store probably has values that are too large for all disk readers to read at once. */
+    volatile boolean hasLargeValues;
+
     /** Whether the database still has files with the rows of slots that have left the store. */
     volatile boolean hasForeignRows;
 
     private final List<SlotState> slots = new ArrayList<>();
     private final StoredBytes.Account disk = StoredBytes.DISK.open();
     private final StoredBytes.Account heap = StoredBytes.HEAP.open();
+    private boolean counted = true;
     private volatile int last;
     private volatile @Nullable Database database;
     private volatile @Nullable StorageException ended;
@@ -180,7 +184,13 @@ final class Contents {
     void count(SlotState slot, Counts entries, int sign) {
         slot.counts.add(entries, sign);
         totals.add(entries, sign);
-        disk.add(sign * entries.bytes);
+        setCounted(counted);
+    }
+
+    /** Sets whether the entries count towards the node's data, and updates that count. */
+    void setCounted(boolean value) {
+        counted = value;
+        disk.add((counted ? totals.bytes : 0) - disk.bytes());
     }
 
     void setResident(SlotState slot, byte[] key, @Nullable StoredValue entry) {
@@ -221,7 +231,10 @@ final class Contents {
         old.changes.incrementAndGet();
         totals.add(old.counts, -1);
         totals.add(slot.counts, 1);
-        disk.add(slot.counts.bytes - old.counts.bytes);
+        setCounted(counted);
+        if (slot.counts.bytes > slot.counts.keys * (Databases.LARGE_VALUE_BYTES / 16)) {
+            hasLargeValues = true;
+        }
         heap.add(slot.residentBytes - old.residentBytes);
         return old;
     }

@@ -1,16 +1,17 @@
 package io.elastickv.rocksdb.internal.store;
 
-import io.elastickv.rocksdb.internal.db.RowCache;
-import io.elastickv.embedded.internal.storage.CachedReads;
-import java.util.function.Supplier;
-import java.util.concurrent.CompletableFuture;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.storage.CachedReads;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import io.elastickv.rocksdb.internal.db.Changes;
+import io.elastickv.rocksdb.internal.db.Databases;
+import io.elastickv.rocksdb.internal.db.RowCache;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Changes the rows and the counters of entries together. The caller must hold the store's lock. */
@@ -55,6 +56,9 @@ final class EntryWriter {
         }
         slot.changes.incrementAndGet();
         Changes changes = new Changes();
+        if (info != null && info.valueLength() > Databases.LARGE_VALUE_BYTES) {
+            contents.hasLargeValues = true;
+        }
         byte[] infoRow = Rows.INFO.row(slot.number, key);
         setRow(slot, Rows.VALUE.row(slot.number, key), entry == null ? Rows.NOTHING : Rows.encode(entry), changes);
         setRow(slot, infoRow, info == null ? Rows.NOTHING : Rows.encode(info), changes);
@@ -73,7 +77,9 @@ final class EntryWriter {
         if (SlotState.isResident(key)) {
             contents.setResident(slot, key, entry);
         }
-        if (old == null && !slot.hasHashRows && (slot.counts.keys > MAX_SORTED_KEYS || key.length > MAX_SORTED_KEY_BYTES)) {
+        if (old == null
+                && !slot.hasHashRows
+                && (slot.counts.keys > MAX_SORTED_KEYS || key.length > MAX_SORTED_KEY_BYTES)) {
             addHashRows(slot, slot.counts.keys >= 2 * MAX_SORTED_KEYS || key.length > MAX_SORTED_KEY_BYTES);
         }
         return old;
@@ -81,21 +87,26 @@ final class EntryWriter {
 
     /** Indexes a slot that has become large. Unless that is urgent, uncached keys are left to another thread. */
     private void addHashRows(SlotState slot, boolean urgent) {
-        Supplier<List<byte[]>> keys = () -> contents.read(slot.number, view -> view.keys(KeyInterval.ALL, false, 2 * MAX_SORTED_KEYS));
+        Supplier<List<byte[]>> keys =
+                () -> contents.read(slot.number, view -> view.keys(KeyInterval.ALL, false, 2 * MAX_SORTED_KEYS));
         try {
             Changes changes = new Changes();
-            (urgent ? keys.get() : CachedReads.call(keys)).stream()
-                    .filter(key -> !ReservedKeys.isServiceState(key))
-                    .forEach(key -> changes.put(Rows.hashRow(slot.number, key), Rows.NOTHING));
+            (urgent ? keys.get() : CachedReads.call(keys))
+                    .stream()
+                            .filter(key -> !ReservedKeys.isServiceState(key))
+                            .forEach(key -> changes.put(Rows.hashRow(slot.number, key), Rows.NOTHING));
             write(changes);
             slot.hasHashRows = true;
         } catch (CachedReads.Miss e) {
             if (loading.isDone()) {
-                loading = CompletableFuture.supplyAsync(keys, contents.node.readers()).thenRunAsync(() -> contents.update(() -> {
-                    if (contents.slot(slot.number) == slot && !slot.hasHashRows) {
-                        addHashRows(slot, false);
-                    }
-                }), contents.node.readers());
+                loading = CompletableFuture.supplyAsync(keys, contents.node.readers())
+                        .thenRunAsync(
+                                () -> contents.update(() -> {
+                                    if (contents.slot(slot.number) == slot && !slot.hasHashRows) {
+                                        addHashRows(slot, false);
+                                    }
+                                }),
+                                contents.node.readers());
             }
         }
     }
@@ -116,7 +127,7 @@ final class EntryWriter {
             contents.groups.add(group, slot.number, added ? 1 : -1);
         }
         if (!slot.hasHashRows || ReservedKeys.isServiceState(key)) {
-return;
+            return;
         }
         if (added) {
             changes.put(Rows.hashRow(slot.number, key), Rows.NOTHING);

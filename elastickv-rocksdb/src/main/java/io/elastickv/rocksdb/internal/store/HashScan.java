@@ -1,7 +1,7 @@
 package io.elastickv.rocksdb.internal.store;
 
-import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.command.field.ScanPosition;
+import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.embedded.internal.storage.ScanResult;

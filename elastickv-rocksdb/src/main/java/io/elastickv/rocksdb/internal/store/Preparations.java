@@ -6,7 +6,6 @@ import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.rocksdb.internal.db.Changes;
 import io.elastickv.rocksdb.internal.db.Database;
 import io.elastickv.rocksdb.internal.db.Flushes;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -129,7 +128,7 @@ final class Preparations implements DiskAccess {
     }
 
     @Override
-    public Path newTemporaryPath() {
-        return contents.node.newPath();
+    public void markInstalled() {
+        contents.update(() -> contents.setCounted(true));
     }
 }

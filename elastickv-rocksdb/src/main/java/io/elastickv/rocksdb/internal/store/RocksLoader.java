@@ -24,6 +24,7 @@ public final class RocksLoader implements StoreLoader {
     RocksLoader(RocksStore store) {
         this.store = store;
         this.contents = store.contents;
+        contents.setCounted(false);
     }
 
     /** Implements {@link DiskStorage.Provider#readEntries}. */

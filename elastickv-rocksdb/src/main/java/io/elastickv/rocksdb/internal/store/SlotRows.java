@@ -11,6 +11,7 @@ import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import io.elastickv.embedded.internal.storage.memory.SpaceIntervals;
 import io.elastickv.rocksdb.internal.db.Cursor;
+import io.elastickv.rocksdb.internal.db.Databases;
 import io.elastickv.rocksdb.internal.db.Source;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -36,12 +37,12 @@ final class SlotRows implements SlotReader, AutoCloseable {
     /** Whether expiry and hash rows may belong to keys that no longer exist. */
     final boolean hasStaleRows;
 
-final boolean hasHashRows;
+    final boolean hasHashRows;
 
     private final Contents contents;
     private final SlotState slot;
     private final long changes;
-private final long generation;
+    private final long generation;
     private final long logTimeMillis;
     private final long earliestExpiry;
     private final boolean hasManyRemovals;
@@ -57,11 +58,11 @@ private final long generation;
         this.slot = slot;
         this.number = slot.number;
         this.changes = slot.changes.get();
-this.generation = slot.generation;
+        this.generation = slot.generation;
         this.logTimeMillis = contents.logTimeMillis;
         this.earliestExpiry = slot.counts.expiringKeys == 0 ? SlotState.NEVER : slot.earliestExpiry;
         this.hasHashRows = slot.hasHashRows;
-this.hasStaleRows = slot.staleKeys > 0;
+        this.hasStaleRows = slot.staleKeys > 0;
         this.hasManyRemovals = slot.removals >= MANY_REMOVALS;
         this.source = slot.counts.keys == 0 && !hasStaleRows
                 ? null
@@ -109,6 +110,17 @@ this.hasStaleRows = slot.staleKeys > 0;
                 return entry;
             }
         }
+        EntryInfo info =
+                contents.hasLargeValues && Databases.isReader() && !SlotState.isResident(key) ? describe(key) : null;
+        if (info != null && info.valueLength() > Databases.LARGE_VALUE_BYTES) {
+            synchronized (contents.node.largeValues) {
+                return readValue(key);
+            }
+        }
+        return readValue(key);
+    }
+
+    private @Nullable StoredValue readValue(byte[] key) {
         byte[] bytes = lookUp(Rows.VALUE.row(number, key));
         return bytes == null ? null : Rows.decodeValue(bytes);
     }

@@ -1,12 +1,11 @@
 package io.elastickv.rocksdb.internal.store;
 
-import io.elastickv.rocksdb.internal.db.RowCache;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointInput;
-import io.elastickv.embedded.internal.storage.engine.EntryInfo;
+import io.elastickv.rocksdb.internal.db.RowCache;
 import java.io.IOException;
 import java.util.List;
 import java.util.NavigableMap;
@@ -24,7 +23,6 @@ final class SlotState {
             List.of(kinds('a', ReservedKeys.FUNCTION_RESULTS), kinds(ReservedKeys.FUNCTION_RESULTS + 1, 'z'));
 
     private static final int RESIDENT_OVERHEAD_BYTES = 120;
-    
 
     final int number;
     final Counts counts = new Counts();
@@ -39,9 +37,9 @@ final class SlotState {
     long earliestNewExpiry = NEVER;
 
     /** Whether the slot has hash rows. A scan of a small slot sorts the keys instead. */
-boolean hasHashRows;
+    boolean hasHashRows;
 
-/** The number of keys whose expiry and hash rows a range deletion has left behind. */
+    /** The number of keys whose expiry and hash rows a range deletion has left behind. */
     long staleKeys;
 
     /** The size of the entries that were deleted since the slot was last compacted. */
@@ -60,7 +58,7 @@ boolean hasHashRows;
     long residentBytes;
 
     /** Identifies the slot's rows in the row cache. */
-long generation = RowCache.newGeneration();
+    long generation = RowCache.newGeneration();
 
     /** The ranges that are about to be deleted, and that have not changed since they were counted. */
     List<RangeTally> tallies = List.of();
@@ -115,8 +113,6 @@ long generation = RowCache.newGeneration();
         return entry == null ? 0 : (long) RESIDENT_OVERHEAD_BYTES + key.length + entry.value().length;
     }
 
-    
-
     void forgetTallies(Predicate<KeyInterval> changed) {
         if (!tallies.isEmpty()) {
             tallies = tallies.stream()
@@ -134,7 +130,8 @@ long generation = RowCache.newGeneration();
         out.putVarint(counts.expiringKeys == 0 ? 0 : earliestExpiry)
                 .putVarint(staleKeys)
                 .putVarint(deletedBytes)
-                .putBoolean(hasHashRows).putBoolean(resident != null);
+                .putBoolean(hasHashRows)
+                .putBoolean(resident != null);
     }
 
     /** Reads the counters, and returns whether the slot has resident entries. */
@@ -145,6 +142,6 @@ long generation = RowCache.newGeneration();
         staleKeys = in.getNumber(Long.MAX_VALUE);
         deletedBytes = in.getNumber(Long.MAX_VALUE);
         hasHashRows = in.getNumber(1) == 1;
-return in.getNumber(1) == 1;
+        return in.getNumber(1) == 1;
     }
 }

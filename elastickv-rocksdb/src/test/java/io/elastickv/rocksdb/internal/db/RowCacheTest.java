@@ -1,11 +1,12 @@
 package io.elastickv.rocksdb.internal.db;
 
-import java.util.Map;
-import java.util.HashMap;
-import java.util.Random;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
 
 final class RowCacheTest {
     @Test

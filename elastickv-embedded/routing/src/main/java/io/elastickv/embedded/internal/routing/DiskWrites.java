@@ -8,21 +8,26 @@ import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.DiskAccess;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import java.util.ArrayDeque;
-import java.util.HashMap;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * Holds a write back until the leader has loaded the write's data from disk. In the log, the write would delay all
- * later requests of its shard. Writes to one key keep their order. This class is used only on the shard's event loop.
+ * later requests of its shard. Writes that conflict keep their order. This class is used only on the shard's event
+ * loop.
  */
 final class DiskWrites {
     private final EventLoop loop;
     private final ShardStateMachine machine;
 
     /** For each key of a waiting write, a future that completes when the key's latest write has been proposed. */
-    private final Map<ByteKey, CompletableFuture<Boolean>> waiting = new HashMap<>();
+    private final Map<ByteKey, CompletableFuture<Boolean>> waiting = new LinkedHashMap<>();
+
+    /** The waiting writes that use ranges or the whole shard. */
+    private final Map<CompletableFuture<Boolean>, Footprint> wide = new LinkedHashMap<>();
 
     private final ArrayDeque<Runnable> released = new ArrayDeque<>();
     private boolean draining;
@@ -34,27 +39,50 @@ final class DiskWrites {
 
     /** Runs {@code propose} on the event loop when the data of the command is cached. */
     void whenLoaded(DiskAccess disk, Command command, Runnable propose) {
-        CompletableFuture<?> ready = Prefetch.beforeProposing(machine.state(), disk, command);
-        Set<ByteKey> keys = ready == null && waiting.isEmpty()
-                ? Set.of()
-                : Footprint.of(command).keys().keySet();
-        for (ByteKey key : keys) {
-            CompletableFuture<?> earlier = waiting.get(key);
-            if (earlier != null) {
-                ready = ready == null ? earlier : CompletableFuture.allOf(ready, earlier);
-            }
+        CompletableFuture<?> loaded = Prefetch.beforeProposing(machine.state(), disk, command);
+        Footprint footprint =
+                loaded == null && waiting.isEmpty() && wide.isEmpty() ? Footprint.NONE : Footprint.of(command);
+        List<CompletableFuture<?>> awaited = earlierConflicts(footprint);
+        if (loaded != null) {
+            awaited.add(loaded);
         }
-        if (ready == null) {
+        if (awaited.isEmpty()) {
             propose.run();
             return;
         }
         CompletableFuture<Boolean> proposed = new CompletableFuture<>();
-        keys.forEach(key -> waiting.put(key, proposed));
-        var unused = ready.whenComplete((result, failure) -> release(() -> {
-            keys.forEach(key -> waiting.remove(key, proposed));
-            proposed.complete(true);
-            propose.run();
-        }));
+        footprint.keys().keySet().forEach(key -> waiting.put(key, proposed));
+        if (isWide(footprint)) {
+            wide.put(proposed, footprint);
+        }
+        var unused = CompletableFuture.allOf(awaited.toArray(CompletableFuture<?>[]::new))
+                .whenComplete((result, failure) -> release(() -> {
+                    footprint.keys().keySet().forEach(key -> waiting.remove(key, proposed));
+                    wide.remove(proposed);
+                    proposed.complete(true);
+                    propose.run();
+                }));
+    }
+
+    private static boolean isWide(Footprint footprint) {
+        return footprint.wholeShard() || !footprint.ranges().isEmpty();
+    }
+
+    private List<CompletableFuture<?>> earlierConflicts(Footprint footprint) {
+        List<CompletableFuture<?>> earlier = new ArrayList<>();
+        for (ByteKey key :
+                isWide(footprint) ? waiting.keySet() : footprint.keys().keySet()) {
+            CompletableFuture<?> write = waiting.get(key);
+            if (write != null && footprint.conflictsWith(Footprint.ofKeys(null, List.of(key.bytes), true))) {
+                earlier.add(write);
+            }
+        }
+        wide.forEach((write, other) -> {
+            if (footprint.conflictsWith(other)) {
+                earlier.add(write);
+            }
+        });
+        return earlier;
     }
 
     /**

@@ -283,7 +283,7 @@ public final class ShardEndpoint {
             result = work.get();
         } catch (CachedReads.Miss e) {
             return false;
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | OutOfMemoryError e) {
             if (!(e instanceof StateDiscardedException)) {
                 LOG.warn("{}: a query failed", GroupName.of(group.groupId()), e);
             }

@@ -56,7 +56,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     private final CheckpointMetrics figures;
     private final LongSupplier nanos;
     private final StateReaders readers;
-    private final SnapshotExport export;
+    private final SnapshotExports exports;
 
     private volatile boolean sound;
     private volatile boolean lastWriteFailed;
@@ -92,8 +92,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         this.figures = figures;
         this.nanos = nanos;
         this.readers = new StateReaders(nanos);
-        this.export = new SnapshotExport(
-                machine, directory, this.background, (delay, task) -> fetcher.timer.after(delay, task));
+        this.exports = new SnapshotExports(machine, directory, (delay, task) -> fetcher.timer.after(delay, task));
     }
 
     public CheckpointDirectory directory() {
@@ -245,7 +244,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
                 if (manifest.index() == newest.index()) {
                     // Verify the newest checkpoint before deleting the older checkpoints. A checkpoint reuses older
                     // files for unchanged data, and those files may have been damaged since they were written.
-                    directory.verify(manifest);
+                    machine.verify(directory, manifest);
                     deleteBefore(manifest);
                 }
             }
@@ -329,6 +328,9 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     }
 
     private DataSize footprint() {
+        if (isOnDisk()) {
+            return DataSize.NONE; // Discarding the state would free nothing, because the checkpoints share its files.
+        }
         ShardStore store = machine.store();
         return new DataSize(store.size(), Math.max(0, store.dataBytes()), Math.max(0, store.indexBytes()));
     }
@@ -368,7 +370,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
      * the newest checkpoint.
      */
     @Nullable
-    Hold hold(long leastIndex, long haveIndex) {
+    Hold hold(String node, long leastIndex, long haveIndex) {
         List<CheckpointManifest> manifests = directory.manifests();
         for (CheckpointManifest manifest : manifests) {
             if (manifest.index() == haveIndex && haveIndex >= leastIndex && !manifest.hasDatabase()) {
@@ -381,12 +383,14 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         if (manifests.isEmpty() || manifests.get(0).index() < leastIndex) {
             return null;
         }
-        return manifests.get(0).hasDatabase() ? export.hold(manifests.get(0), leastIndex) : tryHold(manifests.get(0));
+        return manifests.get(0).hasDatabase()
+                ? exports.hold(node, manifests.get(0), leastIndex)
+                : tryHold(manifests.get(0));
     }
 
-    /** Returns whether a snapshot is being written, which {@link #hold} will return later. */
-    boolean isExporting() {
-        return export.isWriting();
+    /** Returns whether a snapshot is being prepared, which {@link #hold} will return later. */
+    boolean isExporting(String node) {
+        return exports.isPreparing(node);
     }
 
     private @Nullable Hold tryHold(CheckpointManifest manifest) {
@@ -405,7 +409,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
 
     @Override
     public long pinnedIndex() {
-        return Math.min(readers.leastIndex(), export.index());
+        return Math.min(readers.leastIndex(), exports.leastIndex());
     }
 
     @Override
@@ -419,7 +423,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
      */
     @Override
     public void close() {
-        export.close();
+        exports.close();
         if (!background.close(CLOSE_NANOS)) {
             LOG.warn(
                     "{}: a checkpoint is still being written; the replica closes without waiting for it",

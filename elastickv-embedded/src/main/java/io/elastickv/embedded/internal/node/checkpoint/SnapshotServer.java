@@ -130,10 +130,10 @@ public final class SnapshotServer {
             reply(responder, SnapshotProtocol.GONE);
             return;
         }
-        Hold hold = checkpoints.hold(open.leastIndex(), open.haveIndex());
+        Hold hold = checkpoints.hold(from, open.leastIndex(), open.haveIndex());
         if (hold == null) {
             checkpoints.readers().waits(from);
-            if (checkpoints.isExporting()) {
+            if (checkpoints.isExporting(from)) {
                 responder.reply(new byte[] {SnapshotProtocol.LATER, SnapshotProtocol.OK});
             } else {
                 wanted.accept(open.group());
@@ -193,7 +193,7 @@ public final class SnapshotServer {
         try {
             while (bytes.hasRemaining()) {
                 long at = read.offset() + bytes.position();
-                if (lease.hold.directory().readChunk(lease.hold.manifest(), read.file(), at, bytes) < 0) {
+                if (lease.hold.readChunk(read.file(), at, bytes) < 0) {
                     throw new IOException("file " + read.file() + " ends before offset " + at);
                 }
             }
@@ -229,7 +229,7 @@ public final class SnapshotServer {
      */
     private void verify(Lease lease) {
         try {
-            lease.hold.directory().verify(lease.hold.manifest());
+            lease.hold.verify();
         } catch (IOException e) {
             LOG.error(
                     "{}: a local checkpoint is damaged, so a new checkpoint is written; check the disk: {}",

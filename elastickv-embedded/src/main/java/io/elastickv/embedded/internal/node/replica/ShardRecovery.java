@@ -271,7 +271,7 @@ public final class ShardRecovery {
                 if (machine.size() > 0) {
                     // Free the state from the split first, because the node may have no memory for two states. That
                     // state is the fallback for a damaged checkpoint, so verify the checkpoint before.
-                    checkpoints.verify(manifest);
+                    machine.verify(checkpoints, manifest);
                     machine.discardState().run();
                 }
                 machine.install(machine.load(checkpoints, manifest), Runnable::run);

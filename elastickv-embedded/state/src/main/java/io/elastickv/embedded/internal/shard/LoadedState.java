@@ -4,10 +4,12 @@ import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.shard.journal.TrackedStore;
 import io.elastickv.embedded.internal.shard.meter.LoadMeter;
 import io.elastickv.embedded.internal.storage.CaptureBound;
+import io.elastickv.embedded.internal.storage.DiskAccess;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** A shard's state that was read from a checkpoint and is ready to be installed. Not thread-safe. */
@@ -66,6 +68,7 @@ public final class LoadedState implements AutoCloseable {
         state.arriving = remembered.arriving();
         state.setCopy(remembered.copy());
         directory.markInstalled(manifest);
+        Optional.ofNullable(store.disk()).ifPresent(DiskAccess::markInstalled);
         return state;
     }
 

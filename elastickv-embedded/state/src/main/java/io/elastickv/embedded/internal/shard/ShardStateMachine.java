@@ -331,6 +331,15 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         }
     }
 
+    /** Verifies a checkpoint. A database is only opened, because reading all its data would take too long. */
+    public void verify(CheckpointDirectory directory, CheckpointManifest manifest) throws IOException {
+        if (manifest.hasDatabase() && usesDisk()) {
+            load(directory, manifest).close();
+        } else {
+            directory.verify(manifest);
+        }
+    }
+
     /** Like {@link #load}, but lets the caller load the files individually. */
     public StateLoad beginLoad(CheckpointDirectory directory, CheckpointManifest manifest) {
         return StateLoad.begin(directory, manifest, limits, state.store);
@@ -601,7 +610,11 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
 
     @Override
     public void checkStorage() {
-        state.store.checkKept(-1);
+        AppliedState present = state;
+        present.store.checkKept(-1);
+        if (present.given != null) {
+            present.given.store().checkKept(-1);
+        }
     }
 
     /** Returns the state of watches, locks and transactions. Use it only on the apply thread, between commands. */

@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.storage;
 
 import io.elastickv.embedded.internal.common.KeyInterval;
-import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -29,6 +28,6 @@ public interface DiskAccess {
     /** Returns whether earlier checkpoints keep many files that the store no longer needs. Does not block. */
     boolean hasOutdatedCheckpoints();
 
-    /** Returns an unused path for a temporary directory. The next start of the node deletes any remains. */
-    Path newTemporaryPath();
+    /** Makes a loaded store count towards the node's data. A store that is loaded only to be read does not count. */
+    void markInstalled();
 }

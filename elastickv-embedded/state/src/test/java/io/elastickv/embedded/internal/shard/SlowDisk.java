@@ -12,7 +12,6 @@ import io.elastickv.embedded.internal.storage.StoreLoader;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -242,7 +241,5 @@ public final class SlowDisk implements DiskAccess {
     }
 
     @Override
-    public Path newTemporaryPath() {
-        throw new UnsupportedOperationException("a store in memory has no database to export");
-    }
+    public void markInstalled() {}
 }

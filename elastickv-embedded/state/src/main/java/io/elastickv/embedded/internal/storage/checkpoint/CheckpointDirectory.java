@@ -33,8 +33,11 @@ public final class CheckpointDirectory {
         /** Returns the manifest of the protected checkpoint. */
         CheckpointManifest manifest();
 
-        /** Returns the directory that contains the checkpoint. */
-        CheckpointDirectory directory();
+        /** See {@link CheckpointDirectory#readChunk}. */
+        int readChunk(int file, long offset, ByteBuffer into) throws IOException;
+
+        /** See {@link CheckpointDirectory#verify}. */
+        void verify() throws IOException;
 
         /**
          * Releases the files, so that the next call of {@link CheckpointDirectory#retain} may delete them. This method
@@ -202,7 +205,7 @@ public final class CheckpointDirectory {
     }
 
     /**
-     * Verifies every byte of a checkpoint.
+     * Verifies every byte of a checkpoint, except for the files of a database.
      *
      * @throws CheckpointDamagedException if a file is missing or corrupt; the checkpoint is then removed from
      *     {@link #manifests}
@@ -263,8 +266,13 @@ public final class CheckpointDirectory {
         AtomicBoolean held = new AtomicBoolean(true);
         return new Hold() {
             @Override
-            public CheckpointDirectory directory() {
-                return CheckpointDirectory.this;
+            public int readChunk(int file, long offset, ByteBuffer into) throws IOException {
+                return CheckpointDirectory.this.readChunk(manifest, file, offset, into);
+            }
+
+            @Override
+            public void verify() throws IOException {
+                CheckpointDirectory.this.verify(manifest);
             }
 
             @Override

@@ -25,7 +25,8 @@ public final class NativeHeap {
 
     private NativeHeap() {}
 
-    static void freed(long bytes) {
+    /** Records that native memory has been freed. */
+    public static void freed(long bytes) {
         FREED_BYTES.addAndGet(bytes);
     }
 

@@ -19,6 +19,11 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
     /** The heap engine's overhead per entry, for the Java objects that hold the entry. */
     private static final long HEAP_ENTRY_BYTES = 136;
 
+    private static final long DISK_ENTRY_BYTES = 40;
+
+    /** Marks a node with disk storage in a way that earlier releases read as an unlimited heap. */
+    private static final Pool HEAP_OF_DISK = new Pool(Long.MAX_VALUE / 4, Long.MAX_VALUE / 4);
+
     /** The off-heap engine's heap usage for the upper levels of its indexes, rounded up to a whole byte per key. */
     private static final long HEAP_BYTES_PER_INDEXED_KEY = 1;
 
@@ -93,7 +98,7 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
 
     /** Returns the room of a node that stores its entries on disk. The disk takes the place of the process's memory. */
     public static MemoryRoom ofDisk(Pool disk) {
-        return new MemoryRoom(true, Pool.UNLIMITED, disk);
+        return new MemoryRoom(true, HEAP_OF_DISK, disk);
     }
 
     /** Returns whether the node can receive a replica, including the temporary memory of the transfer. */
@@ -139,7 +144,7 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
         boolean ofHeap = !offHeap || !heap.fits(heapBytes(replica), Margin.NONE);
         Pool pool = ofHeap ? heap : process;
         return "needs " + Descriptions.bytes(pool.withTransfer(ofHeap ? heapBytes(replica) : processBytes(replica)))
-                + (ofHeap ? " of heap" : heap.limitBytes == Pool.UNLIMITED.limitBytes ? " of disk space" : " of memory")
+                + (ofHeap ? " of heap" : isDisk() ? " of disk space" : " of memory")
                 + " and has " + Descriptions.bytes(Math.max(0, pool.freeBytes))
                 + " free";
     }
@@ -150,7 +155,15 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
                 : replica.indexBytes() + replica.dataBytes() + HEAP_ENTRY_BYTES * replica.entries();
     }
 
+    private boolean isDisk() {
+        return heap.limitBytes == HEAP_OF_DISK.limitBytes;
+    }
+
     private long processBytes(DataSize replica) {
+        if (isDisk()) {
+            // While a replica arrives, its snapshot and its database are both on the disk.
+            return 2 * (replica.dataBytes() + DISK_ENTRY_BYTES * replica.entries());
+        }
         if (!offHeap) {
             return 0;
         }
