@@ -206,14 +206,14 @@ class CheckpointFormatTest {
     @Test
     void refusesDirectoryWrittenByNewerRelease() throws IOException {
         byte[] bytes = new byte[80];
-        byte[] head = hex("454B56434B4D0D0A 00000004 00000050");
+        byte[] head = hex("454B56434B4D0D0A 00000005 00000050");
         System.arraycopy(head, 0, bytes, 0, head.length);
         Path manifest = Path.of("/d/0000000000000001.manifest");
         // An unknown version with a wrong checksum counts as damage, not as a newer format.
         CheckpointDirectory opened = CheckpointDirectory.open(files.put(manifest, bytes), Path.of("/d"), 7);
         assertThat(opened.damaged())
                 .containsExactly("checkpoint file /d/0000000000000001.manifest, offset 8:"
-                        + " the manifest has format version 4, but the supported versions are 1 to 3");
+                        + " the manifest has format version 5, but the supported versions are 1 to 4");
         CRC32C crc = new CRC32C();
         crc.update(bytes, 0, 76);
         ByteBuffer.wrap(bytes).putInt(76, (int) crc.getValue());
@@ -221,7 +221,7 @@ class CheckpointFormatTest {
         assertThatThrownBy(() -> CheckpointDirectory.open(files, Path.of("/d"), 7))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("/d/0000000000000001.manifest")
-                .hasMessageContaining("version 4, but the supported versions are 1 to 3")
+                .hasMessageContaining("version 5, but the supported versions are 1 to 4")
                 .hasMessageContaining("start the node with the library version that wrote the file");
     }
 
