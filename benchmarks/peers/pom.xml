@@ -78,7 +78,7 @@
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-dependency-plugin</artifactId>
                 <executions>
-                    <!-- Elastickv's node processes have this jar before the shaded jar on their class path. -->
+                    <!-- The nodes on disk have these jars before the shaded jar on their class path. -->
                     <execution>
                         <id>rocksdb</id>
                         <phase>package</phase>
@@ -93,8 +93,18 @@
                                     <version>${rocksdb.version}</version>
                                     <overWrite>true</overWrite>
                                 </artifactItem>
+                                <artifactItem>
+                                    <groupId>ch.qos.logback</groupId>
+                                    <artifactId>logback-classic</artifactId>
+                                    <version>${logback.version}</version>
+                                </artifactItem>
+                                <artifactItem>
+                                    <groupId>ch.qos.logback</groupId>
+                                    <artifactId>logback-core</artifactId>
+                                    <version>${logback.version}</version>
+                                </artifactItem>
                             </artifactItems>
-                            <outputDirectory>${project.build.directory}</outputDirectory>
+                            <outputDirectory>${project.build.directory}/disk-nodes</outputDirectory>
                             <stripVersion>true</stripVersion>
                         </configuration>
                     </execution>

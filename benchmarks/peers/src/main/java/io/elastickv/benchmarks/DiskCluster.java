@@ -162,7 +162,7 @@ final class DiskCluster implements AutoCloseable {
         }
         List<String> classPath = new ArrayList<>(options.classPath);
         if (store == Store.DISK) {
-            classPath.add(rocksDbJar().toString());
+            classPath.add(diskLibraries() + File.separator + "*");
         }
         classPath.add(System.getProperty("java.class.path"));
         List<String> command = new ArrayList<>(cgroup.commandPrefix());
@@ -183,18 +183,14 @@ final class DiskCluster implements AutoCloseable {
         cgroup.watch(process);
     }
 
-    /** Returns Elastickv's release of RocksDB, which must hide RheaKV's release in the benchmark's jar. */
-    private static Path rocksDbJar() throws IOException {
+    /** Returns the directory with a logger and Elastickv's release of RocksDB, which must hide RheaKV's release. */
+private static Path diskLibraries() throws IOException {
         String location = DiskCluster.class
                 .getProtectionDomain()
                 .getCodeSource()
                 .getLocation()
                 .toString();
-        Path jar = Path.of(URI.create(location)).resolveSibling("rocksdbjni.jar");
-        if (!Files.exists(jar)) {
-            throw new IOException(jar + " is missing; build with mvn package -Ppeers");
-        }
-        return jar;
+        Path jars = Path.of(URI.create(location)).resolveSibling("disk-nodes"); if (!Files.exists(jars)) { throw new IOException(jars + " is missing; build with mvn package -Ppeers"); } return jars;
     }
 
     private Path log(String member) {

@@ -20,6 +20,8 @@ import java.util.concurrent.CompletableFuture;
  * loop.
  */
 final class DiskWrites {
+private record WideWrite(Footprint footprint, CompletableFuture<Boolean> proposed) {}
+
     private final EventLoop loop;
     private final ShardStateMachine machine;
 
@@ -27,7 +29,7 @@ final class DiskWrites {
     private final Map<ByteKey, CompletableFuture<Boolean>> waiting = new LinkedHashMap<>();
 
     /** The waiting writes that use ranges or the whole shard. */
-    private final Map<CompletableFuture<Boolean>, Footprint> wide = new LinkedHashMap<>();
+    private final List<WideWrite> wide = new ArrayList<>();
 
     private final ArrayDeque<Runnable> released = new ArrayDeque<>();
     private boolean draining;
@@ -53,13 +55,12 @@ final class DiskWrites {
         CompletableFuture<Boolean> proposed = new CompletableFuture<>();
         footprint.keys().keySet().forEach(key -> waiting.put(key, proposed));
         if (isWide(footprint)) {
-            wide.put(proposed, footprint);
+            wide.add(new WideWrite(footprint, proposed));
         }
         var unused = CompletableFuture.allOf(awaited.toArray(CompletableFuture<?>[]::new))
                 .whenComplete((result, failure) -> release(() -> {
                     footprint.keys().keySet().forEach(key -> waiting.remove(key, proposed));
-                    wide.remove(proposed);
-                    proposed.complete(true);
+                    proposed.complete(true); wide.removeIf(write -> write.proposed.isDone());
                     propose.run();
                 }));
     }
@@ -77,11 +78,7 @@ final class DiskWrites {
                 earlier.add(write);
             }
         }
-        wide.forEach((write, other) -> {
-            if (footprint.conflictsWith(other)) {
-                earlier.add(write);
-            }
-        });
+        for (WideWrite write : wide) { if (footprint.conflictsWith(write.footprint)) { earlier.add(write.proposed); } }
         return earlier;
     }
 
