@@ -184,13 +184,17 @@ final class DiskCluster implements AutoCloseable {
     }
 
     /** Returns the directory with a logger and Elastickv's release of RocksDB, which must hide RheaKV's release. */
-private static Path diskLibraries() throws IOException {
+    private static Path diskLibraries() throws IOException {
         String location = DiskCluster.class
                 .getProtectionDomain()
                 .getCodeSource()
                 .getLocation()
                 .toString();
-        Path jars = Path.of(URI.create(location)).resolveSibling("disk-nodes"); if (!Files.exists(jars)) { throw new IOException(jars + " is missing; build with mvn package -Ppeers"); } return jars;
+        Path jars = Path.of(URI.create(location)).resolveSibling("disk-nodes");
+        if (!Files.exists(jars)) {
+            throw new IOException(jars + " is missing; build with mvn package -Ppeers");
+        }
+        return jars;
     }
 
     private Path log(String member) {

@@ -69,11 +69,11 @@ public final class RowCache {
 
     private static int hash(long generation, byte[] key) {
         long combined = (generation << Integer.SIZE) + Arrays.hashCode(key);
-return (int) ((combined * 0x9E3779B97F4A7C15L) >>> 33);
+        return (int) ((combined * 0x9E3779B97F4A7C15L) >>> 33);
     }
 
     @SuppressWarnings("ByteBufferBackingArray") // All chunks come from ByteBuffer.allocate.
-private static final class Ring {
+    private static final class Ring {
         private final ByteBuffer[] chunks;
         private final long capacity;
 

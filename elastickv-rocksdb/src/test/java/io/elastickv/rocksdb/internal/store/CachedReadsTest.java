@@ -14,6 +14,7 @@ import io.elastickv.rocksdb.internal.db.Changes;
 import io.elastickv.rocksdb.internal.db.Cursor;
 import io.elastickv.rocksdb.internal.db.Database;
 import io.elastickv.rocksdb.internal.db.Databases;
+import io.elastickv.rocksdb.internal.db.RowCache;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -47,6 +48,8 @@ class CachedReadsTest {
                 RocksStore store = disk.newStore()) {
             put(store, 0, 2_000, 1);
             checkpoint(store, disk.newDirectory(1), 1, () -> {});
+            // The puts have filled the row cache.
+            store.contents.update(() -> store.contents.slot(SLOT).generation = RowCache.newGeneration());
             List<Supplier<Object>> reads = List.of(
                     () -> store.get(SLOT, key(700)).value(),
                     () -> store.describe(SLOT, key(600)),

@@ -58,7 +58,11 @@ class MemoryBudgetTest {
                     put(stalled, keys, keys + 1, 1);
                 }
                 int congestedAt = keys;
-                for (; other.disk().whenWritable().isDone(); keys++) { assertThat(stalled.dataBytes()).isLessThan(BUDGET_BYTES / 2); put(stalled, keys, keys + 1, 1); } writable = other.disk().whenWritable();
+                for (; other.disk().whenWritable().isDone(); keys++) {
+                    assertThat(stalled.dataBytes()).isLessThan(BUDGET_BYTES / 2);
+                    put(stalled, keys, keys + 1, 1);
+                }
+                writable = other.disk().whenWritable();
                 assertThat(keys).isGreaterThan(congestedAt);
                 assertThat(disk.node.memoryBytes())
                         .as("the buffers count as used memory")

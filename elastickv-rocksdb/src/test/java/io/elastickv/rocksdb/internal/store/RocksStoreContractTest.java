@@ -24,6 +24,7 @@ class RocksStoreContractTest extends ShardStoreContract {
     private enum Situation {
         STALE_ROWS,
         FOREIGN_ROWS,
+        HASH_ROWS,
         RESIDENT_KEYS
     }
 
@@ -73,6 +74,9 @@ class RocksStoreContractTest extends ShardStoreContract {
         }
         if (contents.find(0, slot -> slot.resident != null) <= LAST_SLOT) {
             found.add(Situation.RESIDENT_KEYS);
+        }
+        if (contents.find(0, slot -> slot.hasHashRows) <= LAST_SLOT) {
+            found.add(Situation.HASH_ROWS);
         }
         if (contents.hasForeignRows) {
             found.add(Situation.FOREIGN_ROWS);
