@@ -310,7 +310,7 @@ final class DiskCommand implements Callable<Integer> {
         startLoaded(cluster, keys());
         String observer = cluster.members().get(0);
         cluster.ask(observer, "automation OFF");
-        cluster.askAll(load(cluster, 50, "slots " + cluster.ask(observer, "widest-shard")));
+        cluster.askAll(load(cluster, 100, "slots " + cluster.ask(observer, "widest-shard")));
         TimeUnit.SECONDS.sleep(warmup);
         print(
                 "before: %,.0f calls/s, imbalance %.2f",
@@ -363,6 +363,7 @@ final class DiskCommand implements Callable<Integer> {
                         operations);
             }
         }
+        TimeUnit.SECONDS.sleep(warmup);
         print("after: %,.0f calls/s", rate(cluster));
         stop(cluster);
     }
