@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
  * loop.
  */
 final class DiskWrites {
-private record WideWrite(Footprint footprint, CompletableFuture<Boolean> proposed) {}
+    private record WideWrite(Footprint footprint, CompletableFuture<Boolean> proposed) {}
 
     private final EventLoop loop;
     private final ShardStateMachine machine;
@@ -60,7 +60,8 @@ private record WideWrite(Footprint footprint, CompletableFuture<Boolean> propose
         var unused = CompletableFuture.allOf(awaited.toArray(CompletableFuture<?>[]::new))
                 .whenComplete((result, failure) -> release(() -> {
                     footprint.keys().keySet().forEach(key -> waiting.remove(key, proposed));
-                    proposed.complete(true); wide.removeIf(write -> write.proposed.isDone());
+                    proposed.complete(true);
+                    wide.removeIf(write -> write.proposed.isDone());
                     propose.run();
                 }));
     }
@@ -78,7 +79,11 @@ private record WideWrite(Footprint footprint, CompletableFuture<Boolean> propose
                 earlier.add(write);
             }
         }
-        for (WideWrite write : wide) { if (footprint.conflictsWith(write.footprint)) { earlier.add(write.proposed); } }
+        for (WideWrite write : wide) {
+            if (footprint.conflictsWith(write.footprint)) {
+                earlier.add(write.proposed);
+            }
+        }
         return earlier;
     }
 
