@@ -49,8 +49,8 @@ final class DiskCluster implements AutoCloseable {
 
         @Option(
                 names = "--jvm-option",
-                description =
-                        "An additional option for the nodes' JVMs. {node} is replaced by the cluster's and the node's name.")
+                description = "An additional option for the nodes' JVMs. {node} is replaced by the"
+                        + " cluster's and the node's name.")
         List<String> jvmOptions = new ArrayList<>();
 
         @Option(names = "--class-path", description = "Entries for the front of the nodes' class path.")

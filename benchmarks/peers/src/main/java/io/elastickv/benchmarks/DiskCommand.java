@@ -18,8 +18,8 @@ import picocli.CommandLine.Parameters;
         name = "disk",
         mixinStandardHelpOptions = true,
         showDefaultValues = true,
-        description =
-                "Measures the disk storage with values of 1 kB on three nodes in memory cgroups. Needs write access to cgroup v1.")
+        description = "Measures the disk storage with values of 1 kB on three nodes in memory cgroups."
+                + " Needs write access to cgroup v1.")
 final class DiskCommand implements Callable<Integer> {
 
     enum Step {
@@ -88,8 +88,8 @@ final class DiskCommand implements Callable<Integer> {
     @Override
     public Integer call() throws InterruptedException {
         if (megabytes < 1 || megabytes > 1_000_000 || rounds < 1 || seconds < 1 || inFlight < 1 || warmup < 0) {
-            System.err.println(
-                    "--megabytes must be from 1 to 1000000, --rounds, --seconds and --in-flight positive, and --warmup not negative");
+            System.err.println("--megabytes must be from 1 to 1000000, --rounds, --seconds and --in-flight positive,"
+                    + " and --warmup not negative");
             return 2;
         }
         try {
@@ -278,7 +278,8 @@ final class DiskCommand implements Callable<Integer> {
                 stop(cluster);
             }
             print(
-                    "p99 of a cached key: %s us idle, %s us with %d readers per node at %s gets/s, ratio %.2f, %d elections",
+                    "p99 of a cached key: %s us idle, %s us with %d readers per node at %s gets/s, ratio %.2f,"
+                            + " %d elections",
                     idle, busy, threads, reads, busy.median() / idle.median(), max(cluster.askAll("terms")) - terms);
         }
     }

@@ -40,7 +40,8 @@ final class DiskGuard {
         return now.roomBytes() > (wasFull ? now.reserveBytes() / RESUME_DIVISOR : 0)
                 ? null
                 : "The disk has " + (now.freeBytes() >> 20) + " MiB free, and " + (now.reserveBytes() >> 20)
-                        + " MiB must stay free for the log and for compactions. Delete data, add nodes, or enlarge the disk.";
+                        + " MiB must stay free for the log and for compactions."
+                        + " Delete data, add nodes, or enlarge the disk.";
     }
 
     long storedBytes() {

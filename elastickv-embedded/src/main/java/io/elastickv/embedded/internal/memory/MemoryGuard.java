@@ -297,7 +297,8 @@ public final class MemoryGuard {
             return reaches(stored, limitBytes)
                     ? "The entries are stored on disk, but per-map counters, locks and transactions have filled the "
                             + (limitBytes >> 20)
-                            + " MiB of the heap that data may use. Use fewer maps, add nodes, or raise -Xmx and memoryLimit."
+                            + " MiB of the heap that data may use. Use fewer maps, add nodes, or"
+                            + " raise -Xmx and memoryLimit."
                     : disk.poll(full);
         }
         if (processBytes == null) {

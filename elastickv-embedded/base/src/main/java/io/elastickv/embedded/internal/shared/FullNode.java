@@ -23,7 +23,8 @@ public final class FullNode {
     public static OverloadedException refusal(int shard, List<String> nodes) {
         return new OverloadedException(
                 "shard " + shard + ": the memory of " + nodes + ADVICE
-                        + " (the log of a full node names the limit that it has reached; with disk storage, free disk space)",
+                        + " (the log of a full node names the limit that it has reached;"
+                        + " with disk storage, free disk space)",
                 RETRY_AFTER);
     }
 
