@@ -95,7 +95,7 @@ class DemoOptionsTest {
                 "--node a --port 7 --redis-port 7|--port 7 and --redis-port 7: they must differ",
                 "--port x|'x' is not an int",
                 "--durability none|'none' is not fsync or memory",
-                "--storage disk|'disk' is not off-heap or heap",
+                "--storage tape|'tape' is not off-heap or heap",
                 "--frob|Unknown option: '--frob'",
             })
     void whatCannotBeIsNamed(String arguments, String message) {
@@ -105,7 +105,7 @@ class DemoOptionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"off-heap,memory,OFF_HEAP,MEMORY", "HEAP,Fsync,HEAP,FSYNC"})
+    @CsvSource({"off-heap,memory,OFF_HEAP,MEMORY", "HEAP,Fsync,HEAP,FSYNC", "disk,fsync,DISK,FSYNC"})
     void choicesAreWrittenAsPeopleDo(
             String storage, String durability, StorageEngine expectedStorage, Durability expectedDurability) {
         assertThat(options("--storage", storage, "--durability", durability).builder(7801))
