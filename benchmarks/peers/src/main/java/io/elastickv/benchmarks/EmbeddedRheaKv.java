@@ -52,6 +52,8 @@ final class EmbeddedRheaKv implements EmbeddedStore {
         engine.setRocksDBOptions(rocks);
         // A snapshot of all data would distort whichever measurement it coincides with.
         engine.getCommonNodeOptions().setSnapshotIntervalSecs(0);
+        // The default of 256 messages of 512 KiB for each slow follower does not fit into the heap.
+        engine.getCommonNodeOptions().getRaftOptions().setMaxReplicatorInflightMsgs(32);
         store = RheaKvContender.start(servers, engine);
     }
 
