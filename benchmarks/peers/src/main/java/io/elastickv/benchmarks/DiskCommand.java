@@ -311,7 +311,7 @@ final class DiskCommand implements Callable<Integer> {
         startLoaded(cluster, keys());
         String observer = cluster.members().get(0);
         cluster.ask(observer, "automation OFF");
-        cluster.askAll(load(cluster, 100, "slots " + cluster.ask(observer, "widest-shard")));
+        cluster.askAll(load(cluster, 0, "slots " + cluster.ask(observer, "widest-shard")));
         TimeUnit.SECONDS.sleep(warmup);
         print(
                 "before: %,.0f calls/s, imbalance %.2f",
