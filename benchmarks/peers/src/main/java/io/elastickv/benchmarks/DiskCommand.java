@@ -313,9 +313,7 @@ final class DiskCommand implements Callable<Integer> {
         cluster.ask(observer, "automation OFF");
         cluster.askAll(load(cluster, 0, "slots " + cluster.ask(observer, "widest-shard")));
         TimeUnit.SECONDS.sleep(warmup);
-        print(
-                "before: %,.0f calls/s, imbalance %.2f",
-                rate(cluster), Double.valueOf(cluster.ask(observer, "imbalance")));
+        printLoad("before", cluster, observer);
         cluster.ask(observer, "automation ALL");
         await(cluster, observer, "imbalance", BALANCED, "SPLIT_SHARD DONE");
     }
@@ -328,7 +326,7 @@ final class DiskCommand implements Callable<Integer> {
             cluster.ask(survivor, load(cluster, 50, "zipf"));
         }
         TimeUnit.SECONDS.sleep(warmup);
-        print("before: %,.0f calls/s", rate(cluster));
+        printLoad("before", cluster, members.get(0));
         cluster.replace(members.get(2));
         await(cluster, members.get(0), "shards-to-repair " + members.get(2), 0, "REPLICA DONE");
     }
@@ -365,8 +363,18 @@ final class DiskCommand implements Callable<Integer> {
             }
         }
         TimeUnit.SECONDS.sleep(warmup);
-        print("after: %,.0f calls/s", rate(cluster));
+        printLoad("after", cluster, observer);
         stop(cluster);
+    }
+
+    private void printLoad(String moment, DiskCluster cluster, String observer)
+            throws IOException, InterruptedException {
+        print(
+                "%s: %,.0f calls/s, %s %% of them on the busiest shard, imbalance of the nodes %.2f",
+                moment,
+                rate(cluster),
+                cluster.ask(observer, "busiest-shard"),
+                Double.valueOf(cluster.ask(observer, "imbalance")));
     }
 
     private DiskCluster empty(Store store, String name) throws IOException {

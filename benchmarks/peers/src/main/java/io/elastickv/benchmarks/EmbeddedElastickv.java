@@ -77,6 +77,12 @@ final class EmbeddedElastickv implements EmbeddedStore {
                 yield slots.first() + " " + slots.size();
             }
             case "imbalance" -> imbalance();
+            case "busiest-shard" -> {
+                var rates = node.cluster().loads(WAIT_TIMEOUT).shards().stream()
+                        .mapToDouble(shard -> shard.readsPerSecond() + shard.writesPerSecond())
+                        .summaryStatistics();
+                yield Math.round(100 * rates.getMax() / rates.getSum());
+            }
             case "queue" -> passThrough(node.queue(request[1], Codecs.utf8()), Integer.parseInt(request[2]));
             case "shards-to-repair" ->
                 shards.stream()
