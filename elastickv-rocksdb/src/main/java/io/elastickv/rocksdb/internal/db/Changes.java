@@ -2,10 +2,8 @@ package io.elastickv.rocksdb.internal.db;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
-import org.rocksdb.WriteOptions;
 
 /** Changes of rows that a database applies atomically. Not thread-safe. */
 public final class Changes {
@@ -45,12 +43,9 @@ public final class Changes {
         return bytes;
     }
 
-    void writeTo(RocksDB db, WriteOptions options) throws RocksDBException {
-        try (WriteBatch batch = new WriteBatch((int) bytes)) {
-            for (Change change : changes) {
-                change.addTo(batch);
-            }
-            db.write(options, batch);
+    void addTo(WriteBatch batch) throws RocksDBException {
+        for (Change change : changes) {
+            change.addTo(batch);
         }
     }
 }

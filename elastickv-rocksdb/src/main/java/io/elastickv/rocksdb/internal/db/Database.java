@@ -35,6 +35,7 @@ public final class Database implements Source, AutoCloseable {
     private final RocksDB db;
     private final Path path;
     private final Flushes flushes;
+    private final PendingWrites pending;
     private final References references;
     private volatile SlotSpan slots;
     private volatile @Nullable StorageException failure;
@@ -45,6 +46,7 @@ public final class Database implements Source, AutoCloseable {
         this.path = path;
         this.slots = slots;
         this.flushes = new Flushes(node, this);
+        this.pending = new PendingWrites(db, node.tuning.writes);
         this.references = new References(() -> node.workers().execute(this::free));
     }
 
@@ -69,7 +71,7 @@ public final class Database implements Source, AutoCloseable {
 
     @Override
     public Cursor cursor(byte[] from, byte[] to, boolean bulk) {
-        references.acquire();
+        run(rocks -> references.acquire());
         return new Cursor(db, readOptions(), from, to, bulk, this::failed, references::release);
     }
 
@@ -79,15 +81,16 @@ public final class Database implements Source, AutoCloseable {
 
     /** Opens a snapshot for a thread that may wait for the disk. */
     public Pinned pin() {
-        references.acquire();
+        run(rocks -> references.acquire());
         return new PinnedSnapshot();
     }
 
     /** Applies changes to the write buffer, without waiting for the disk. */
     public void write(Changes changes) {
-        run(rocks -> {
-            changes.writeTo(rocks, node.tuning.writes);
+        guarded(rocks -> {
+            pending.add(changes);
             flushes.written(changes.bytes(), changes.ranges());
+            return true;
         });
     }
 
@@ -120,7 +123,8 @@ public final class Database implements Source, AutoCloseable {
     /** Throws {@link StorageException} if a flush or a compaction has failed. */
     public void checkBackgroundWork() {
         if (property("background-errors") > 0) {
-            write(new Changes()); // Usually fails with the original error.
+            write(new Changes());
+            run(rocks -> {}); // Usually fails with the original error.
             throw failed(new RocksDBException("a flush or a compaction has failed in " + path));
         }
     }
@@ -138,7 +142,15 @@ public final class Database implements Source, AutoCloseable {
         flushes.abandon();
     }
 
+    /** Uses RocksDB, which first receives all pending writes. */
     <T extends @Nullable Object> T call(Call<T> call) {
+        return this.<T>guarded(rocks -> {
+            pending.drain();
+            return call.on(rocks);
+        });
+    }
+
+    private <T extends @Nullable Object> T guarded(Call<T> call) {
         checkIntact();
         references.acquire();
         try {
@@ -198,6 +210,7 @@ public final class Database implements Source, AutoCloseable {
     }
 
     private void free() {
+        pending.close();
         db.close();
         flushes.abandon();
         FileTrees.deleteQuietly(path);
@@ -218,7 +231,7 @@ public final class Database implements Source, AutoCloseable {
         public byte @Nullable [] get(byte[] row) {
             users.acquire();
             try {
-                return Database.this.<byte @Nullable []>call(rocks -> rocks.get(options, row));
+                return Database.this.<byte @Nullable []>guarded(rocks -> rocks.get(options, row));
             } finally {
                 users.release();
             }

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * Caches small rows in front of RocksDB, where even a cached row costs a native call and a search of several files.
  * RocksDB's own row cache does not allow range deletions. Thread-safe.
  *
- * <p>The rows are packed into rings of byte arrays, and a new row replaces the oldest rows. A cache of objects would
- * keep the application's garbage collector busy. A row is found by its key and a generation, so a caller drops many
- * rows at once by changing the generation.
+ * <p>The rows are packed into rings of byte arrays, and a new row replaces the oldest rows. An old row that is read
+ * moves to the front. A cache of objects would keep the application's garbage collector busy. A row is found by its key
+ * and a generation, so a caller drops many rows at once by changing the generation.
  */
 public final class RowCache {
     private static final long MAX_BYTES = 64 << 20;
@@ -21,7 +21,8 @@ public final class RowCache {
     private static final int RINGS = 8;
     private static final int CHUNK_BYTES = 64 << 10;
     private static final int MAX_ROW_BYTES = 8 << 10;
-    private static final int CELLS_PER_CHUNK = 384;
+    private static final int SMALL_VALUE_BYTES = 256;
+    private static final int CELLS_PER_CHUNK = 768;
     private static final int CELLS_PER_HASH = 8;
     private static final int TAG_BITS = 8;
 
@@ -64,7 +65,13 @@ public final class RowCache {
 
     public void put(long generation, byte[] key, byte[] value) {
         int hash = hash(generation, key);
-        rings[hash % RINGS].put(hash / RINGS, generation, key, value);
+        rings[hash % RINGS].put(hash / RINGS, generation, key, value, true);
+    }
+
+    /** Like {@link #put}, but adds only a small value, because many replicas never read what they write. */
+    public void written(long generation, byte[] key, byte[] value) {
+        int hash = hash(generation, key);
+        rings[hash % RINGS].put(hash / RINGS, generation, key, value, value.length <= SMALL_VALUE_BYTES);
     }
 
     private static int hash(long generation, byte[] key) {
@@ -95,13 +102,23 @@ public final class RowCache {
             if (cell < 0) {
                 return null;
             }
-            ByteBuffer row = at((cells[cell] >>> TAG_BITS) + HEADER_BYTES - Short.BYTES);
+            long position = cells[cell] >>> TAG_BITS;
+            ByteBuffer row = at(position + HEADER_BYTES - Short.BYTES);
             int length = row.getShort();
-            return Arrays.copyOfRange(row.array(), row.position() + key.length, row.position() + key.length + length);
+            int start = row.position() + key.length;
+            byte[] value = Arrays.copyOfRange(row.array(), start, start + length);
+            if (end - position > capacity - capacity / 16) {
+                cells[cell] = 0;
+                put(hash, generation, key, value, true);
+            }
+            return value;
         }
 
-        synchronized void put(int hash, long generation, byte[] key, byte[] value) {
+        synchronized void put(int hash, long generation, byte[] key, byte[] value, boolean add) {
             int found = find(hash, generation, key);
+            if (found < 0 && !add) {
+                return;
+            }
             int cell = found < 0 ? ~found : found;
             long position = cells[cell] >>> TAG_BITS;
             cells[cell] = 0;

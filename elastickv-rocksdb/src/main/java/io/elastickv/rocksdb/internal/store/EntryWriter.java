@@ -113,7 +113,7 @@ final class EntryWriter {
 
     /** Writes a row, or deletes the row if the value is empty. */
     private void setRow(SlotState slot, byte[] row, byte[] value, Changes changes) {
-        contents.node.rows.put(slot.generation, row, value);
+        contents.node.rows.written(slot.generation, row, value);
         if (value.length == 0) {
             changes.delete(row);
         } else {

@@ -25,9 +25,24 @@ final class RowCacheTest {
             }
             byte[] value = new byte[random.nextInt(random.nextInt(50) == 0 ? 12_000 : 60)];
             random.nextBytes(value);
-            cache.put(id % 3, key, value);
+            if (random.nextBoolean()) {
+                cache.put(id % 3, key, value);
+            } else {
+                cache.written(id % 3, key, value);
+            }
             model.put(id, value);
         }
         assertThat(hits).as("the cache both keeps and evicts rows").isBetween(20_000, 150_000);
+    }
+
+    @Test
+    void aRowThatIsReadOftenOutlastsAStreamOfOtherRows() {
+        RowCache cache = new RowCache(1 << 20);
+        byte[] hot = "hot".getBytes(UTF_8);
+        cache.put(1, hot, hot);
+        for (int id = 0; id < 10_000; id++) {
+            cache.put(1, Integer.toString(id).getBytes(UTF_8), new byte[1_000]);
+            assertThat(cache.get(1, hot)).isEqualTo(hot);
+        }
     }
 }
