@@ -168,9 +168,7 @@ final class DiskCluster implements AutoCloseable {
         List<String> command = new ArrayList<>(cgroup.commandPrefix());
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(PeersMain.JVM_OPTIONS);
-        // RheaKV exhausts a heap of 128 MiB while it is loaded.
-        int heap = store == Store.RHEAKV ? 2 * options.heap : options.heap;
-        command.addAll(List.of("-Xmx" + heap + "m", "-XX:+ExitOnOutOfMemoryError", "-Delastickv.log=INFO"));
+        command.addAll(List.of("-Xmx" + options.heap + "m", "-XX:+ExitOnOutOfMemoryError", "-Delastickv.log=INFO"));
         // RheaKV writes logs to the home directory, and a killed node may leave its native library behind.
         command.addAll(List.of("-Duser.home=" + directory, "-Djava.io.tmpdir=" + directory));
         options.jvmOptions.forEach(option -> command.add(option.replace("{node}", name + "-" + member)));

@@ -26,6 +26,8 @@ final class EmbeddedRheaKv implements EmbeddedStore {
     private final DefaultRheaKVStore store;
 
     EmbeddedRheaKv(int port, String servers, Path directory, long memoryBytes) {
+        // RheaKV's pools of replication buffers would grow until the heap is exhausted.
+        System.setProperty("jraft.max_collector_size_per_thread", "0");
         RocksDB.loadLibrary();
         // The default write buffers exceed the cgroup. Like Elastickv, RheaKV gets a quarter of the memory: an eighth
         // for four write buffers, and an eighth for a cache.
