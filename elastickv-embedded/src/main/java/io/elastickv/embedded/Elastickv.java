@@ -925,15 +925,16 @@ public final class Elastickv {
                 nodeName,
                 deployment.connect(network, storageless, secret).check(directory),
                 new NodeConfig.Storage(
-                        directory,
-                        durability,
-                        engine(nodeName),
-                        memoryLimit,
-                        acceptMemoryLoss,
-                        segmentBytes,
-                        checkpoints,
-                        snapshotBytesPerSecond,
-                        watchHistoryMaxAge),
+                                directory,
+                                durability,
+                                engine(nodeName),
+                                memoryLimit,
+                                acceptMemoryLoss,
+                                segmentBytes,
+                                checkpoints,
+                                snapshotBytesPerSecond,
+                                watchHistoryMaxAge)
+                        .fittedToDisk(),
                 new NodeConfig.Consensus(
                         electionTimeout, leaseReads, eventLoops, Math.min(maxClusterVersion, ClusterVersion.CURRENT)),
                 new NodeConfig.Calls(

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.ImportMode;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.VersionedValue;
+import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.TestSettings;
@@ -190,6 +192,29 @@ final class DiskStorageIT {
                         .ignoreException(OverloadedException.class)
                         .untilAsserted(() -> store.put(key(KEYS), value(0, 0)));
                 assertReplicasHold(cluster, 1, 0);
+            }
+        }
+    }
+
+    @Test
+    void theLogUsesSmallFilesOnASmallDisk() {
+        try (TmpfsMounts mounts = new TmpfsMounts(DiskStorageIT.class)) {
+            Path disk = directory.resolve("small");
+            mounts.mount(disk, "size=128m");
+            try (ElastickvNode node = Elastickv.builder()
+                    .name("small")
+                    .address("127.0.0.1", 0)
+                    .dataDirectory(disk.resolve("data"))
+                    .storage(StorageEngine.DISK)
+                    .shards(1)
+                    .start()) {
+                node.awaitReady(PATIENCE);
+                write(node.store(), 0);
+
+                assertThat(files(disk.resolve("data/wal").toFile(), "").map(File::length))
+                        .isNotEmpty()
+                        .allMatch(length -> length <= 1 << 20);
+                assertHolds(node.store(), 0);
             }
         }
     }

@@ -14,16 +14,22 @@ final class DiskGuard {
     /** A full node accepts writes again when its room exceeds the disk's reserve divided by this number. */
     private static final int RESUME_DIVISOR = 16;
 
+    /** The time after which deleted data should have released its space. */
+    private static final long RELEASE_NANOS = 30_000_000_000L;
+
     private final Supplier<DiskSpace> space;
+    private final LongSupplier nanos;
+    private long fullSinceNanos;
     private final LongSupplier storedBytes;
 
     /**
-     * The amount of data at which the disk became short of space. Eviction aims at this fixed amount, because the free
-     * space grows only some time after a deletion.
+     * The amount of data at which eviction aims. The amount falls only if the disk stays full, because the free space
+     * grows only some time after a deletion.
      */
     private volatile long capacityBytes = Long.MAX_VALUE;
 
-    DiskGuard(Supplier<DiskSpace> space, LongSupplier storedBytes) {
+    DiskGuard(Supplier<DiskSpace> space, LongSupplier storedBytes, LongSupplier nanos) {
+        this.nanos = nanos;
         this.space = space;
         this.storedBytes = storedBytes;
     }
@@ -32,10 +38,19 @@ final class DiskGuard {
     @Nullable
     String poll(boolean wasFull) {
         DiskSpace now = space.get();
+        boolean staysFull = wasFull && nanos.getAsLong() - fullSinceNanos > RELEASE_NANOS;
+        if (!wasFull || staysFull) {
+            fullSinceNanos = nanos.getAsLong();
+        }
+        long fittingBytes = storedBytes() + now.roomBytes();
         if (!now.isShort()) {
             capacityBytes = Long.MAX_VALUE;
         } else if (capacityBytes == Long.MAX_VALUE) {
             capacityBytes = storedBytes() + Math.max(0, now.roomBytes()) / 2;
+        } else if (staysFull) {
+            capacityBytes = Math.min(capacityBytes, Math.max(0, fittingBytes - now.reserveBytes() / RESUME_DIVISOR));
+        } else {
+            capacityBytes = Math.max(capacityBytes, fittingBytes - now.reserveBytes() / 2);
         }
         return now.roomBytes() > (wasFull ? now.reserveBytes() / RESUME_DIVISOR : 0)
                 ? null

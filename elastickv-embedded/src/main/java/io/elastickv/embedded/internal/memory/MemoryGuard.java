@@ -144,7 +144,7 @@ public final class MemoryGuard {
     /** Returns a guard for a node that stores its entries on disk, and keeps only counters and services on the heap. */
     public static MemoryGuard ofDisk(String node, Supplier<DiskSpace> space, @Nullable Long chosenBytes) {
         MemoryGuard guard = of(node, StorageKind.HEAP, chosenBytes);
-        guard.disk = new DiskGuard(space, StoredBytes.DISK::total);
+        guard.disk = new DiskGuard(space, StoredBytes.DISK::total, System::nanoTime);
         return guard;
     }
 

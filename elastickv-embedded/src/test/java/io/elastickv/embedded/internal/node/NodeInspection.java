@@ -47,7 +47,7 @@ public final class NodeInspection {
     /** The files that a node's directory may contain besides the log and the checkpoints. */
     private static final Set<String> FILES = Set.of("catalog", "layout", "version", "lock", "node", "replicas");
 
-    private static final Set<String> DIRECTORIES = Set.of("checkpoints", "wal");
+    private static final Set<String> DIRECTORIES = Set.of("checkpoints", "wal", "disk");
     private static final String TEMPORARY = ".tmp";
     private static final long LOOP_SECONDS = 5;
 

@@ -93,9 +93,9 @@ public final class Databases implements AutoCloseable {
                 (task, pool) -> task.run());
         long rowBytes = RowCache.shareOf(memoryBytes);
         rows = RowCache.shared(rowBytes);
-        tuning = new Tuning(memoryBytes - rowBytes);
-        buffers = new WriteBuffers(memoryBytes / 2, open, workers);
-        LOG.info(
+        tuning = new Tuning(memoryBytes - rowBytes, space());
+        buffers = new WriteBuffers(Math.min(memoryBytes / 2, space().scale(WriteBuffers.MAX_BYTES)), open, workers);
+        LOG.debug(
                 "node {}: RocksDB {} uses up to {} MiB for its cache and write buffers",
                 node,
                 RocksDB.rocksdbVersion(),

@@ -3,6 +3,7 @@ package io.elastickv.rocksdb.internal.db;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.files.FileTrees;
 import io.elastickv.embedded.internal.files.NodeFiles;
+import io.elastickv.embedded.internal.storage.DiskSpace;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointInput;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import java.io.IOException;
@@ -155,7 +156,7 @@ public record Image(Path directory, NavigableMap<String, Long> files, long check
 
     /** Reads a range of rows without changing the image. */
     public void scan(byte[] from, byte[] to, Scan scan) throws IOException {
-        try (Tuning tuning = new Tuning(8 << 20);
+        try (Tuning tuning = new Tuning(8 << 20, DiskSpace.of(directory));
                 RocksDB db = RocksDB.openReadOnly(tuning.database.setCreateIfMissing(false), directory.toString());
                 Cursor cursor =
                         new Cursor(db, tuning.reads, from, to, true, e -> Database.translate(e, true), () -> {})) {

@@ -1,5 +1,6 @@
 package io.elastickv.rocksdb.internal.db;
 
+import io.elastickv.embedded.internal.storage.DiskSpace;
 import java.util.List;
 import java.util.stream.Stream;
 import org.rocksdb.BlockBasedTableConfig;
@@ -37,7 +38,7 @@ final class Tuning implements AutoCloseable {
             TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(32_768, 24_576, 0);
 
     /** Creates options with which data blocks, indexes, filters and write buffers all count towards one cache. */
-    Tuning(long memoryBytes) {
+    Tuning(long memoryBytes, DiskSpace disk) {
         cache = new LRUCache(memoryBytes, 2, false, 0.5);
         buffers = new WriteBufferManager(1L << 50, cache);
         database.setTableFormatConfig(new BlockBasedTableConfig()
@@ -59,8 +60,8 @@ final class Tuning implements AutoCloseable {
                 .setBottommostCompressionType(CompressionType.LZ4_COMPRESSION)
                 .setLevel0FileNumCompactionTrigger(6)
                 .setMaxBytesForLevelMultiplier(8)
-                .setTargetFileSizeBase(32 << 20)
-                .setMaxBytesForLevelBase(128 << 20)
+                .setTargetFileSizeBase(disk.scale(32 << 20))
+                .setMaxBytesForLevelBase(disk.scale(128 << 20))
                 .setCompactionReadaheadSize(512 << 10)
                 .setBytesPerSync(1 << 20) // One large sync would delay the syncs of the Raft log.
                 .setMaxBackgroundJobs(

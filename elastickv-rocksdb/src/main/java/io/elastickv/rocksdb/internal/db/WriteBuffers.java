@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * largest buffer, then reports congestion, and finally makes writers wait. Thread-safe.
  */
 final class WriteBuffers {
-    private static final long MAX_BYTES = 256L << 20;
+    static final long MAX_BYTES = 256L << 20;
 
     private final long limitBytes;
     private final Collection<Database> databases;
@@ -22,7 +22,7 @@ final class WriteBuffers {
     private final AtomicBoolean choosing = new AtomicBoolean();
 
     WriteBuffers(long limitBytes, Collection<Database> databases, Executor workers) {
-        this.limitBytes = Math.min(limitBytes, MAX_BYTES);
+        this.limitBytes = limitBytes;
         this.databases = databases;
         this.workers = workers;
     }

@@ -150,8 +150,12 @@ final class DiskUpkeep {
             int last = Math.min(end - 1, contents.last());
             long live = contents.sum(from, last, slot -> EntryWriter.diskBytes(slot.counts));
             long deleted = contents.sum(from, last, slot -> slot.deletedBytes);
+            // RocksDB also rewrites the other slots in the files of the run.
+            long rewritten = Math.min(
+                    live + space.scale(MAX_COMPACTION_BYTES),
+                    contents.locked(() -> EntryWriter.diskBytes(contents.totals)));
             if (deleted > live / (space.isShort() ? GARBAGE_DIVISOR_IF_SHORT : GARBAGE_DIVISOR)
-                    && live < space.freeBytes() / 2) {
+                    && rewritten < space.freeBytes() / 2) {
                 contents.update(
                         () -> IntStream.rangeClosed(from, last).forEach(slot -> contents.slot(slot).deletedBytes = 0));
                 compact(database, from, last);

@@ -9,6 +9,8 @@ import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.internal.placement.catalog.CatalogStore;
 import io.elastickv.embedded.internal.placement.driver.DriverSettings;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
+import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
+import io.elastickv.embedded.internal.storage.DiskSpace;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
 import io.elastickv.embedded.internal.transport.LinkFilter;
@@ -100,7 +102,33 @@ public record NodeConfig(
             long segmentBytes,
             CheckpointPolicy checkpoints,
             long snapshotBytesPerSecond,
-            Duration watchHistoryMaxAge) {}
+            Duration watchHistoryMaxAge) {
+
+        /** Returns these settings with a log that fits into the disk storage's reserve of free space. */
+        public Storage fittedToDisk() {
+            if (engine != StorageEngine.DISK || dataDirectory == null) {
+                return this;
+            }
+            DiskSpace disk = DiskSpace.of(dataDirectory);
+            CheckpointPolicy policy = checkpoints.equals(CheckpointPolicy.DEFAULT)
+                    ? new CheckpointPolicy(
+                            disk.scale(checkpoints.minimumBytes()),
+                            checkpoints.stateRatio(),
+                            disk.scale(checkpoints.logLimitBytes()),
+                            checkpoints.retained())
+                    : checkpoints;
+            return new Storage(
+                    dataDirectory,
+                    durability,
+                    engine,
+                    memoryLimit,
+                    acceptMemoryLoss,
+                    Math.min(segmentBytes, disk.scale(NodeLogOptions.DEFAULT_SEGMENT_BYTES)),
+                    policy,
+                    snapshotBytesPerSecond,
+                    watchHistoryMaxAge);
+        }
+    }
 
     /**
      * The settings of the node's Raft groups.

@@ -5,10 +5,18 @@ import java.nio.file.Path;
 /** The size and the free space of the file system on which a node stores entries. */
 public record DiskSpace(long totalBytes, long freeBytes) {
     private static final long MAX_RESERVE_BYTES = 2L << 30;
+    private static final int SCALE_STEPS = 64;
 
-    /** Measures the file system of a directory. A file system that cannot be measured counts as unlimited. */
+    /**
+     * Measures the file system of a directory, which need not exist yet. A file system that cannot be measured counts
+     * as unlimited.
+     */
     public static DiskSpace of(Path directory) {
         long total = directory.toFile().getTotalSpace();
+        Path parent = directory.toAbsolutePath().getParent();
+        if (total <= 0 && parent != null && !directory.toFile().exists()) {
+            return of(parent);
+        }
         return total <= 0
                 ? new DiskSpace(Long.MAX_VALUE / 4, Long.MAX_VALUE / 4)
                 : new DiskSpace(total, directory.toFile().getUsableSpace());
@@ -19,6 +27,11 @@ public record DiskSpace(long totalBytes, long freeBytes) {
      */
     public long reserveBytes() {
         return Math.min(totalBytes / 4, MAX_RESERVE_BYTES);
+    }
+
+    /** Shrinks the size of a file or a buffer in proportion to the reserve, which is smaller on a disk below 8 GiB. */
+    public long scale(long bytes) {
+        return bytes / SCALE_STEPS * Math.max(1, SCALE_STEPS * reserveBytes() / MAX_RESERVE_BYTES);
     }
 
     /** Returns the free space beyond the reserve, which is negative if the disk is too full for new data. */
