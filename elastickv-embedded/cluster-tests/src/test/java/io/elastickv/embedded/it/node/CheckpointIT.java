@@ -377,7 +377,11 @@ class CheckpointIT {
     void aDamagedNewestCheckpointFallsBackToTheOneBefore() {
         SplittableRandom random = new SplittableRandom(4);
         Map<Bytes, Bytes> expected = new HashMap<>();
-        try (LocalCluster cluster = small(3, 1).startAndAwaitReady()) {
+        // A log that exceeds its limit may drop the entries that the older checkpoint needs.
+        try (LocalCluster cluster = small(3, 1)
+                .customize((i, builder) ->
+                        TestSettings.segmentBytes(builder.checkpoints(64 << 10, 512 << 20), SEGMENT_BYTES))
+                .startAndAwaitReady()) {
             fillUntilCheckpoints(cluster, random, expected, 3, 2);
             awaitAgreement(cluster, expected);
             cluster.stop(2);
