@@ -104,7 +104,9 @@ public record NodeConfig(
             long snapshotBytesPerSecond,
             Duration watchHistoryMaxAge) {
 
-        /** Returns these settings with a log that fits into the disk storage's reserve of free space. */
+        /**
+         * Returns these settings with the default sizes of the log fitted to the disk storage's reserve of free space.
+         */
         public Storage fittedToDisk() {
             if (engine != StorageEngine.DISK || dataDirectory == null) {
                 return this;
@@ -123,7 +125,7 @@ public record NodeConfig(
                     engine,
                     memoryLimit,
                     acceptMemoryLoss,
-                    Math.min(segmentBytes, disk.scale(NodeLogOptions.DEFAULT_SEGMENT_BYTES)),
+                    segmentBytes == NodeLogOptions.DEFAULT_SEGMENT_BYTES ? disk.scale(segmentBytes) : segmentBytes,
                     policy,
                     snapshotBytesPerSecond,
                     watchHistoryMaxAge);
