@@ -40,7 +40,7 @@ public final class Batch {
     }
 
     /**
-     * A batch step of a kind that already existed in the first release of Elastickv. Newer kinds of steps implement
+     * A batch step of a kind that already existed in release 0.0.1. Newer kinds of steps implement
      * {@link Action} instead. Adding them to this sealed interface would break applications that have an exhaustive
      * {@code switch} over {@code Step}.
      */

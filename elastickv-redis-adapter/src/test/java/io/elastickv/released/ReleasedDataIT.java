@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that the current code can open all data that the first release wrote, although the processes that wrote the
+ * Checks that the current code can open all data that release 0.0.1 wrote, although the processes that wrote the
  * data were killed.
  */
 @Timeout(180)
@@ -61,7 +61,7 @@ class ReleasedDataIT {
             }
             assertThat(nodes.get(0).cluster().shards()).hasSize(3);
             nodes.get(1).store().put(Bytes.utf8("new"), Bytes.utf8("1"));
-            // Wait until the data directory has been upgraded to the new format. The first release cannot open that
+            // Wait until the data directory has been upgraded to the new format. Release 0.0.1 cannot open that
             // format, so the upgrade happens only now that all members run the new release.
             Awaitility.await()
                     .atMost(PATIENCE)

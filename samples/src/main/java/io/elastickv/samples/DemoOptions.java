@@ -96,7 +96,7 @@ final class DemoOptions {
             names = "--max-cluster-version",
             paramLabel = "N",
             description = "Prevents the activation of cluster versions above N. With 1, the cluster can still be "
-                    + "rolled back to the first release.")
+                    + "rolled back to release 0.0.1.")
     private @Nullable Integer maxClusterVersion;
 
     @Mixin

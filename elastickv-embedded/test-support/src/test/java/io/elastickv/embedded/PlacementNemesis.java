@@ -16,7 +16,7 @@ import java.util.concurrent.locks.LockSupport;
  * faults make an operation fail, this class does not retry. The cluster itself must complete or roll back the
  * operation.
  */
-@SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
+@SuppressWarnings("deprecation") // Uses the API of release 0.0.1 on purpose.
 public final class PlacementNemesis implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);

@@ -64,7 +64,7 @@ public abstract class ReleasedDataContract {
     @TempDir
     private Path directory;
 
-    /** Creates the tests for data that commit 385b628a wrote. */
+    /** Creates the tests for data that release 0.1.0 wrote. */
     protected ReleasedDataContract(int subnet, int size) {
         this("385b628a.zip", TestEngine.BUILT_IN, subnet, size);
     }

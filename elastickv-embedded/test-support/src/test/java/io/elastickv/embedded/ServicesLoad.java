@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * Each iteration increments shared counters. In the end, each counter must equal the total number of iterations of all
  * loads.
  *
- * <p>This class also runs with the released libraries from commit 385b628a on, and uses only the API of the library
+ * <p>This class also runs with the released libraries from release 0.1.0 on, and uses only the API of the library
  * that is loaded.
  */
 final class ServicesLoad implements AutoCloseable {
@@ -233,7 +233,7 @@ final class ServicesLoad implements AutoCloseable {
                     .as("the number of calls that returned %d", result)
                     .isOne();
         } catch (OutcomeUnknownException e) {
-            // When a node of commit 385b628a is closed, that node abandons the function calls that are still
+            // When a node of release 0.1.0 is closed, that node abandons the function calls that are still
             // running.
             assertThat(e).hasMessageContaining("the node is closed");
             store.increment(UNKNOWN_CALLS, 1);

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * the codec switches to Jackson 3. Deciding during serialization also covers classes that are known only at run time,
  * such as subtypes.
  *
- * <p>The second release of Elastickv ignored Jackson 3 annotations. In this class, the <em>legacy form</em> is the JSON
+ * <p>Release 0.1.0 ignored Jackson 3 annotations. In this class, the <em>legacy form</em> is the JSON
  * that results from ignoring those annotations. Values that were stored in the legacy form remain readable. Keys are
  * still written in the legacy form, because existing entries would otherwise not be found.
  */
@@ -65,7 +65,7 @@ final class DefaultJsonCodec<T> implements Codec<T> {
     /**
      * Returns a key codec that applies all annotations, including those of Jackson 3.
      *
-     * <p>Do not use this codec for keys that the second release of Elastickv may have stored. That release ignored
+     * <p>Do not use this codec for keys that release 0.1.0 may have stored. That release ignored
      * Jackson 3 annotations. This codec may produce different bytes for the same key, and would then not find the
      * stored entry.
      */
@@ -86,7 +86,7 @@ final class DefaultJsonCodec<T> implements Codec<T> {
     }
 
     /**
-     * Encodes a value without its Jackson 3 annotations, as the second release did. This method is the fallback after
+     * Encodes a value without its Jackson 3 annotations, as release 0.1.0 did. This method is the fallback after
      * encoding with the annotations has failed. The original failure is rethrown in two cases:
      *
      * <ul>
@@ -139,7 +139,7 @@ final class DefaultJsonCodec<T> implements Codec<T> {
     }
 
     /**
-     * Encodes a key without applying its Jackson 3 annotations, as the second release did.
+     * Encodes a key without applying its Jackson 3 annotations, as release 0.1.0 did.
      *
      * <p>A sensitive field of the key is stored in clear, even if a Jackson 3 annotation says to mask the field.
      * Masking would change the key's bytes, so existing entries would no longer be found. Masking could also give two
@@ -153,8 +153,8 @@ final class DefaultJsonCodec<T> implements Codec<T> {
         try {
             stored = legacy.encodeKey(key);
         } catch (IllegalArgumentException e) {
-            // The key could not be encoded in the second release's format, so fall back to the current format, which
-            // applies the Jackson annotations. The fallback makes no existing entry unreachable. The second release
+            // The key could not be encoded in release 0.1.0's format, so fall back to the current format, which
+            // applies the Jackson annotations. The fallback makes no existing entry unreachable. Release 0.1.0
             // would have failed on this key too, and so never stored it.
             return withMatchingVersion(codec -> codec.encodeKey(key));
         }

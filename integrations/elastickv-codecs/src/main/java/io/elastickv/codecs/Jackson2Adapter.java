@@ -31,7 +31,7 @@ final class Jackson2Adapter implements JacksonAdapter {
     /** The default Jackson 2 mapper. This mapper throws an exception for a class that was written for Jackson 3. */
     static final JsonClasses DEFAULT = checking(false);
 
-    /** The settings of the second release, which ignored the annotations of Jackson 3. */
+    /** The settings of release 0.1.0, which ignored the annotations of Jackson 3. */
     static final JsonClasses LEGACY =
             new JsonClasses(new Jackson2Adapter(JsonCodecs.mapperBuilder().build()), true);
 
@@ -43,7 +43,7 @@ final class Jackson2Adapter implements JacksonAdapter {
 
     /**
      * Returns a Jackson 2 mapper that tolerates classes with Jackson 3 annotations by ignoring those annotations, as
-     * the second release did. The mapper still rejects a class with Jackson 3's {@code @JsonSerialize}. That annotation
+     * release 0.1.0 did. The mapper still rejects a class with Jackson 3's {@code @JsonSerialize}. That annotation
      * may be there to mask a secret, and ignoring it would store the secret in clear.
      */
     static JsonClasses refusingOnlyMasks() {

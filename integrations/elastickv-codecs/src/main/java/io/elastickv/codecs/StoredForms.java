@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * JSON. The annotations apply unless the JSON shows that it was written without them.
  *
  * @param annotated the codec that applies the annotations of Jackson 3
- * @param legacy the codec that ignores those annotations, as the second release did
+ * @param legacy the codec that ignores those annotations, as release 0.1.0 did
  */
 record StoredForms<T>(JsonCodec<T> annotated, JsonCodec<T> legacy) {
     private static final Set<String> UNSET = Set.of("", "null", "0", "0.0", "false");

@@ -19,7 +19,7 @@ import java.util.Properties;
 import java.util.Set;
 
 /**
- * Tests the codecs against JSON keys and values that the second release of Elastickv stored. An old entry can be found
+ * Tests the codecs against JSON keys and values that release 0.1.0 stored. An old entry can be found
  * only if its key still has the same encoding.
  */
 final class ReleasedJsonIT extends ReleasedDataContract {

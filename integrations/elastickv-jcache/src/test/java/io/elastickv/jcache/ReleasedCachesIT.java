@@ -16,7 +16,7 @@ import javax.cache.configuration.MutableConfiguration;
 import javax.cache.expiry.CreatedExpiryPolicy;
 import javax.cache.expiry.Duration;
 
-/** The JCache entries that the second release stored. */
+/** The JCache entries that release 0.1.0 stored. */
 final class ReleasedCachesIT extends ReleasedDataContract {
     private static final LocalDate DAY = LocalDate.of(2026, 1, 2);
 

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import redis.clients.jedis.Jedis;
 
-/** A Redis adapter on one node, with one connection. This class also runs with the libraries of commit d1ad5c86. */
+/** A Redis adapter on one node, with one connection. This class also runs with the libraries of release 0.2.0. */
 final class RedisSession implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

@@ -25,12 +25,12 @@ import redis.clients.jedis.AbstractTransaction;
 
 /**
  * Uses the services of cluster version 3: queues, listeners, sets, topics, ranges, and Redis commands and scripts. This
- * class also runs with the libraries of commit d1ad5c86, and so may use only the API of that commit.
+ * class also runs with the libraries of release 0.2.0, and so may use only the API of that release.
  */
 final class ThirdVersionWork implements ServicesLoad.Work {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    /** Short, because a listener of d1ad5c86 leaves its prefetched messages hidden when it is closed. */
+    /** Short, because a listener of release 0.2.0 leaves its prefetched messages hidden when it is closed. */
     private static final Duration VISIBILITY = Duration.ofSeconds(3);
 
     private static final Bytes FORWARDED = Bytes.utf8("forwarded");

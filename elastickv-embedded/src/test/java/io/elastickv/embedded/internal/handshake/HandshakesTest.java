@@ -105,11 +105,11 @@ final class HandshakesTest {
     }
 
     @Test
-    void onlyTheFirstReleaseNeedsAnIntermediateUpgrade() throws Exception {
+    void onlyRelease001NeedsAnIntermediateUpgrade() throws Exception {
         assertOutcome(node("a", 2, 2, null), ACCEPTED, node("b", 3, 2, null), ACCEPTED);
         assertOutcome(node("a", 2, 2, null), ACCEPTED, node("b", 4, 2, null), ACCEPTED);
         assertOutcome(node("a", 4, 1, null), ACCEPTED, node("b", 4, 4, null), ACCEPTED);
-        String advice = "cannot run together: first bring all nodes to 0.1 (cluster version 2)";
+        String advice = "cannot run together: first bring all nodes to 0.1.0 (cluster version 2)";
         assertOutcome(node("a", 1, 1, null), advice, node("b", 4, 1, null), advice);
     }
 
@@ -178,7 +178,7 @@ final class HandshakesTest {
     }
 
     @Test
-    void theFirstReleaseDoesNotGetPastTls() throws Exception {
+    void release001DoesNotGetPastTls() throws Exception {
         try (ServerSocket port = new ServerSocket(0, 1, SOMEWHERE.getAddress());
                 Socket old = new Socket(port.getInetAddress(), port.getLocalPort());
                 Socket accepted = port.accept()) {
@@ -191,7 +191,7 @@ final class HandshakesTest {
     }
 
     @Test
-    void aStoppingPeerIsNotTakenForTheFirstRelease() throws Exception {
+    void aStoppingPeerIsNotTakenForRelease001() throws Exception {
         ServerSocket port = new ServerSocket(0, 1, SOMEWHERE.getAddress());
         InetSocketAddress address = (InetSocketAddress) port.getLocalSocketAddress();
         Handshakes client = node("new", 3, 1, null);

@@ -27,7 +27,7 @@ class NodeMessagesTest {
 
     private static final ClusterLayout LAYOUT = new ClusterLayout(List.of(new Member("n1", "h", 7801, "0123")), 8, 3);
 
-    /** The size of the fields that the first release does not send: the node's supported version and its clock. */
+    /** The size of the fields that release 0.0.1 does not send: the node's supported version and its clock. */
     private static final int SAID_LATER = Short.BYTES + Long.BYTES;
 
     private static Hello hello(ClusterLayout layout) {

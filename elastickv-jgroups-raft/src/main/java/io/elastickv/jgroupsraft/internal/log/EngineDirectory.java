@@ -37,7 +37,7 @@ import java.util.Map;
  */
 public final class EngineDirectory extends DataDirectory {
 
-    /** The cluster version of the first release that had this engine. */
+    /** The cluster version of release 0.2.0, which introduced this engine. */
     public static final int FIRST_VERSION = ClusterVersion.THIRD;
 
     private static final int FORMAT = 1;

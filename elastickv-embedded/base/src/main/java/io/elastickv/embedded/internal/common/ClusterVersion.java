@@ -12,21 +12,20 @@ import java.util.List;
  * never lowered (ADR 0018).
  */
 public final class ClusterVersion {
-    /** The cluster version of the first release, commit 4d3ea7a. */
+    /** The cluster version of release 0.0.1, commit 4d3ea7a. */
     public static final int FIRST = 1;
 
-    /** The cluster version of the second release, commit 385b628a. */
+    /** The cluster version of release 0.1.0, commit 385b628a. */
     public static final int SECOND = 2;
 
-    /** The cluster version of the third release, commit d1ad5c86. */
+    /** The cluster version of release 0.2.0, commit d1ad5c86. */
     public static final int THIRD = 3;
 
-    /** The cluster version of the commands and formats that were added after the third release. */
+    /** The cluster version of release 0.3.0, commit 79717b2a. */
     public static final int FOURTH = 4;
 
     /** The name of the release that introduced each cluster version, starting with {@link #FIRST}. */
-    private static final List<String> RELEASES =
-            List.of("the first release", "0.1", "the third release", "the fourth release");
+    private static final List<String> RELEASES = List.of("0.0.1", "0.1.0", "0.2.0", "0.3.0");
 
     /** The newest cluster version that this library supports. */
     public static final int CURRENT = RELEASES.size();

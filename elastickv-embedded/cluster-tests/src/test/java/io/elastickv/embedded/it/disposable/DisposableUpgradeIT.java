@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Takes a cluster of commit d1ad5c86 to disposable instances of this version, without a stop. */
+/** Takes a cluster of release 0.2.0 to disposable instances of this version, without a stop. */
 @Tag("extended")
 @Timeout(900)
 final class DisposableUpgradeIT {

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests full disks, using small in-memory file systems. Only root may mount file systems, so for other users the tests
  * are skipped with a message.
  */
-@SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
+@SuppressWarnings("deprecation") // Uses the API of release 0.0.1 on purpose.
 @Tag("ci")
 final class DiskFullIT {
 

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
  * Tests the guarantees to callers while nodes crash and the network fails. All tests share one cluster, so each test
  * must leave the cluster healthy.
  */
-@SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
+@SuppressWarnings("deprecation") // Uses the API of release 0.0.1 on purpose.
 @Tag("ci")
 final class FaultsIT {
 

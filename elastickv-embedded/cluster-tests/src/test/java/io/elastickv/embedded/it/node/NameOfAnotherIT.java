@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests starting a node with a name that is already in use. The node that owns the name, and all other nodes, must
  * continue to serve requests.
  */
-@SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
+@SuppressWarnings("deprecation") // Uses the API of release 0.0.1 on purpose.
 @Tag("ci")
 final class NameOfAnotherIT {
 

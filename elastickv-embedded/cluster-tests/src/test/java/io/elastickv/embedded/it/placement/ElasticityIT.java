@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that a cluster under load adapts automatically. The cluster must handle joining, leaving and failing nodes, and
  * must split and merge shards.
  */
-@SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
+@SuppressWarnings("deprecation") // Uses the API of release 0.0.1 on purpose.
 @Tag("ci")
 final class ElasticityIT {
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
  * Tests a hot key that receives 90 % of a client's reads. The client holds no replicas. The key's shard must not split.
  * Instead, the reads must be spread over the shard's replicas.
  */
-@SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
+@SuppressWarnings("deprecation") // Uses the API of release 0.0.1 on purpose.
 final class HotKeyIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(40);

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests closing a node that leads shards while other nodes are sending requests to those shards. */
 @Tag("slow")
-@SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
+@SuppressWarnings("deprecation") // Uses the API of release 0.0.1 on purpose.
 class LeavingIT {
 
     private static final int CALLERS = 8;

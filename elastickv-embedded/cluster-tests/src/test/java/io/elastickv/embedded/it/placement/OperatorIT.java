@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * earlier actions.
  */
 @Tag("soak")
-@SuppressWarnings("deprecation") // Uses the API of the first release on purpose.
+@SuppressWarnings("deprecation") // Uses the API of release 0.0.1 on purpose.
 final class OperatorIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

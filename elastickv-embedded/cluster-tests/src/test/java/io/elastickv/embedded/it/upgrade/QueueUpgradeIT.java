@@ -61,7 +61,7 @@ final class QueueUpgradeIT {
             before.withMaxDeliveries(1).receive(PATIENCE).orElseThrow().reject(HOUR, "not stored yet");
             assertThat(before.receive(PATIENCE).orElseThrow().enqueuedAt()).isEmpty();
             assertThat(entries(cluster.node(0)))
-                    .as("the head, the messages and the timers, as in the third release")
+                    .as("the head, the messages and the timers, as in release 0.2.0")
                     .isEqualTo(1 + (5 + DELAYED) + (2 + DELAYED));
             Path backup = directory.resolve("backup");
             cluster.node(0).backups().exportTo(backup, PATIENCE);

@@ -27,7 +27,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Checks the maps, watches, locks and transactions that three nodes of the second release stored. */
+/** Checks the maps, watches, locks and transactions that three nodes of release 0.1.0 stored. */
 final class ReleasedServicesIT extends ReleasedDataContract {
     private static final Instant LATE = Instant.parse("2100-01-01T00:00:00Z");
     private static final int KEYS = 100;

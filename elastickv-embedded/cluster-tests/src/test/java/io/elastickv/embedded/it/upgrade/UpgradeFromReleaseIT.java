@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Upgrades three processes from the second release directly to this version. */
+/** Upgrades three processes from release 0.1.0 directly to this version. */
 @Tag("ci")
 @Timeout(480)
 final class UpgradeFromReleaseIT {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *   | understood u16, only if it is above 3
  * </pre>
  *
- * <p>The first field {@code understood} is at most 3, because the second release refuses a peer that is more than one
+ * <p>The first field {@code understood} is at most 3, because release 0.1.0 refuses a peer that is more than one
  * version ahead. Later releases read the real number from the last field.
  *
  * @param understood the newest cluster version that the node supports
@@ -51,13 +51,13 @@ public record Announcement(
         }
     }
 
-    /** Returns a substitute announcement for a node of the first release, which sends none. */
-    static Announcement ofFirstRelease(InetSocketAddress address) {
+    /** Returns a substitute announcement for a node of release 0.0.1, which sends none. */
+    static Announcement ofRelease001(InetSocketAddress address) {
         return new Announcement(
                 ClusterVersion.FIRST,
                 ClusterVersion.FIRST,
                 Encryption.NONE,
-                "(of the first release)",
+                "(of release 0.0.1)",
                 address.getHostString(),
                 address);
     }

@@ -44,8 +44,8 @@ import org.slf4j.LoggerFactory;
 public final class Handshakes implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Handshakes.class);
 
-    /** The cookie "bela", with which unmodified JGroups, and thus the first release, begins a connection. */
-    private static final int FIRST_RELEASE_MAGIC = 0x62656c61;
+    /** The cookie "bela", with which unmodified JGroups, and thus release 0.0.1, begins a connection. */
+    private static final int RELEASE_001_MAGIC = 0x62656c61;
 
     private static final int ANNOUNCEMENT_MILLIS = 2_000;
 
@@ -85,7 +85,7 @@ public final class Handshakes implements AutoCloseable {
         try {
             return open(to, socket -> agree(socket, own, exchange(socket, own), to));
         } catch (HungUpException e) {
-            Announcement peer = Announcement.ofFirstRelease(to);
+            Announcement peer = Announcement.ofRelease001(to);
             if (own.active() > ClusterVersion.FIRST) {
                 throw e;
             }
@@ -97,7 +97,7 @@ public final class Handshakes implements AutoCloseable {
      * Connects a second time after the peer has closed the first connection without a reply. If the peer was stopping,
      * it no longer listens, and the caller learns at once that the peer is gone.
      *
-     * <p>A second connection that ends in the same way reveals nothing about the peer. A node of the first release
+     * <p>A second connection that ends in the same way reveals nothing about the peer. A node of release 0.0.1
      * behaves like that, but so does a proxy in front of a node that is down.
      */
     private PeerSocket connectAgain(InetSocketAddress to, Announcement own) throws IOException {
@@ -141,7 +141,7 @@ public final class Handshakes implements AutoCloseable {
     }
 
     /**
-     * Thrown when the peer closes the connection without a reply. A node of the first release does so because it does
+     * Thrown when the peer closes the connection without a reply. A node of release 0.0.1 does so because it does
      * not recognize the first message of the handshake, the {@link Announcement}.
      */
     private static final class HungUpException extends IOException {
@@ -171,8 +171,8 @@ public final class Handshakes implements AutoCloseable {
         Announcement own = self.get();
         DataInputStream in = new DataInputStream(socket.getInputStream());
         int magic = in.readInt();
-        if (magic == FIRST_RELEASE_MAGIC) {
-            Announcement peer = Announcement.ofFirstRelease(new InetSocketAddress(socket.getInetAddress(), 0));
+        if (magic == RELEASE_001_MAGIC) {
+            Announcement peer = Announcement.ofRelease001(new InetSocketAddress(socket.getInetAddress(), 0));
             String conflict = own.conflictWith(peer);
             if (conflict != null) {
                 throw refusals.addPlainJGroups(own.node(), peer.address(), conflict);

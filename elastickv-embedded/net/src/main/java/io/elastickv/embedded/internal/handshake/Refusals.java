@@ -41,12 +41,12 @@ final class Refusals {
     /**
      * Records that a peer began a connection like unmodified JGroups.
      *
-     * @param conflict the reason why this node cannot talk to a node of the first release
+     * @param conflict the reason why this node cannot talk to a node of release 0.0.1
      */
     HandshakeRefusedException addPlainJGroups(String self, InetSocketAddress address, String conflict) {
         String whole = "no connection with a process at " + address.getHostString() + ": the process uses JGroups"
                 + " without the handshake of Elastickv. Either the process has its own JGroups stack and is configured"
-                + " with the wrong port, or it runs the first release, in which case " + conflict;
+                + " with the wrong port, or it runs release 0.0.1, in which case " + conflict;
         return add(self, address, whole, LOG::warn);
     }
 

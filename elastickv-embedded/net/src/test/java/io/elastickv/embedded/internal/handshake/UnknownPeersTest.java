@@ -52,7 +52,7 @@ class UnknownPeersTest {
                     .singleElement()
                     .asString()
                     .contains(":" + proxy.getLocalPort(), "closed without a reply")
-                    .doesNotContain("first release", "plain text", "TLS");
+                    .doesNotContain("release 0.0.1", "plain text", "TLS");
         }
     }
 

@@ -40,7 +40,7 @@ public final class TestNode implements ChannelListener, AutoCloseable {
         void message(String from, int group, ByteBuffer payload);
     }
 
-    /** Serves the fast connections. Null for a node without fast connections, like a node of the first release. */
+    /** Serves the fast connections. Null for a node without fast connections, like a node of release 0.0.1. */
     private final LoopThread loop;
 
     public TestNode(ChannelConfig config) {

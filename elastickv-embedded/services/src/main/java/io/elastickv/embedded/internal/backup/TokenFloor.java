@@ -51,7 +51,7 @@ record TokenFloor(Store store, ClusterVersion version, LongSupplier wallMillis) 
      * Returns whether all members are known to run a release that supports locks. The result is false in two cases:
      *
      * <ul>
-     *   <li>A member runs the first release (commit 4d3ea7a), which has no locks.
+     *   <li>A member runs release 0.0.1, which has no locks.
      *   <li>The cluster has only just formed, and has not yet determined which features all members support (the
      *       cluster version).
      * </ul>

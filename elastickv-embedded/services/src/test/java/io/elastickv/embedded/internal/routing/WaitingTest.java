@@ -82,7 +82,7 @@ class WaitingTest {
         for (CompletableFuture<?> early : List.of(refused, batch)) {
             assertThatThrownBy(() -> early.get(10, TimeUnit.SECONDS))
                     .hasCauseInstanceOf(UnavailableException.class)
-                    .hasMessageContaining("needs all nodes on 0.1");
+                    .hasMessageContaining("needs all nodes on 0.1.0");
         }
         CompletableFuture<Long> waiting = store.async().increment(KEY, 1, Expiry.after(Duration.ofHours(1)));
         assertThat(waiting).isNotDone();

@@ -311,10 +311,10 @@ public final class NodeDirectory extends DataDirectory implements ReplicaRecords
                 saveVersion(version);
                 savedVersion = version;
             }
-            // Above cluster version 1, the log may contain commands that the first release of Elastickv does not know,
+            // Above cluster version 1, the log may contain commands that release 0.0.1 does not know,
             // so that release must not open this directory. Saving the required cluster version is not enough, because
             // that release never reads it. So also rewrite the file that lists the node's replicas, with a format
-            // number that the first release rejects.
+            // number that release 0.0.1 rejects.
             if (version > ClusterVersion.FIRST && replicasFormat != HeldReplicas.NEWEST_VERSION && lastSaved != null) {
                 save(HeldReplicas.FILE, lastSaved.toText(HeldReplicas.NEWEST_VERSION));
                 replicasFormat = HeldReplicas.NEWEST_VERSION;

@@ -45,7 +45,7 @@ public final class InitialVersion {
 
     /**
      * Returns whether a version above 1 is still expected. No such version is expected while a member is down, because
-     * that member may run the first release.
+     * that member may run release 0.0.1.
      */
     public boolean isPending() {
         return active.getAsInt() == ClusterVersion.FIRST

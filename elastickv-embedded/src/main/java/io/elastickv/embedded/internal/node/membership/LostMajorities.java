@@ -212,7 +212,7 @@ public final class LostMajorities {
                 throw new UnavailableException("nodes " + unheard
                         + " do not answer, and may hold the data that seems to be lost."
                         + " Start these nodes. If their data is gone permanently, repeat the request and"
-                        + " name them as lost. A node that runs the first release of Elastickv cannot"
+                        + " name them as lost. A node that runs release 0.0.1 cannot"
                         + " answer this request and must be upgraded first");
             }
         }

@@ -312,7 +312,7 @@ final class DriverHost implements AutoCloseable {
         return switch (request.kind()) {
             case JOIN -> {
                 PeerAddress address = PeerAddress.parse(given.get(2));
-                // Nodes of the first release do not send their version.
+                // Nodes of release 0.0.1 do not send their version.
                 int version = given.size() > 4 ? number(given.get(4)) : ClusterVersion.FIRST;
                 yield new PlacementRequest.Join(
                         given.get(0),

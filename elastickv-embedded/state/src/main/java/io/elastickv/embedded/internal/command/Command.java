@@ -118,7 +118,7 @@ public sealed interface Command extends Encodable {
     }
 
     /**
-     * Like {@link Increment}, but also sets the expiry if the key is created. Nodes of the first release do not support
+     * Like {@link Increment}, but also sets the expiry if the key is created. Nodes of release 0.0.1 do not support
      * this command.
      *
      * <p>The type of the result depends on whether {@code IncrementOrCreate} is sent alone or in a batch. Sent alone,

@@ -120,7 +120,7 @@ final class WireTest {
     }
 
     @Test
-    void aPeerOfTheFirstReleaseIsReachedOverTheBulkConnection() throws Exception {
+    void aPeerOfRelease001IsReachedOverTheBulkConnection() throws Exception {
         startTwo(false);
         byte[] word = "word".getBytes(UTF_8);
         Link link = nodes.get(0).channel.linkTo("n2");

@@ -338,8 +338,8 @@ final class RequestHandler {
         }
         if (settings.version() == ClusterVersion.FIRST) {
             throw RefusedException.temporary(
-                    "the upgrade cannot be put on hold, because the cluster still runs at the version of the first"
-                            + " release, which lacks that feature. To keep the cluster at that version, start the"
+                    "the upgrade cannot be put on hold, because the cluster still runs at the version of release"
+                            + " 0.0.1, which lacks that feature. To keep the cluster at that version, start the"
                             + " updated nodes with maxClusterVersion(1) instead");
         }
         edit.put(settings.withUpgradeHeld(hold.held()));

@@ -32,7 +32,7 @@ final class ResultSizes {
      * Returns the size in bytes of the values in {@code result}, such as a key's previous value. The size includes a
      * small overhead for each value and for each step of a batch. Any other result without values has the size 0.
      *
-     * <p>This size is how Elastickv's first release counted values toward {@link SessionLimits#maxPayloadBytes} (see
+     * <p>This size is how release 0.0.1 counted values toward {@link SessionLimits#maxPayloadBytes} (see
      * {@link SessionLimits#FIRST}). A shard still counts them that way if its sessions have no heap limit.
      */
     static int ofValues(CommandResult result) {

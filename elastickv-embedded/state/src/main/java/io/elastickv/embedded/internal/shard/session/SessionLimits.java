@@ -23,7 +23,7 @@ public record SessionLimits(
         int maxSessions, long idleMillis, int maxResultsPerSession, long maxPayloadBytes, long maxHeapBytes) {
 
     /**
-     * The limits of Elastickv's first release, which apply until a log entry sets other limits:
+     * The limits of release 0.0.1, which apply until a log entry sets other limits:
      *
      * <ul>
      *   <li>A shard keeps at most 10,000 sessions.

@@ -59,7 +59,7 @@ public final class RaftMessageCodec {
 
     /**
      * The marker byte between a message's mandatory fields and its optional fields. The marker and the optional fields
-     * are written only if at least one optional field is non-zero. The first release of Elastickv does not know the
+     * are written only if at least one optional field is non-zero. Release 0.0.1 does not know the
      * optional fields and stops reading before the marker.
      *
      * <p>No message starts with the marker byte. After the mandatory fields, a decoder can therefore tell from the next

@@ -108,7 +108,7 @@ class RaftMessageCodecTest {
         }
     }
 
-    /** Returns the message as the first release decodes it. That release ignores the trailing fields. */
+    /** Returns the message as release 0.0.1 decodes it. That release ignores the trailing fields. */
     private static RaftMessage asReadByTheFirstVersion(RaftMessage message) {
         return message instanceof RaftMessage.PreVoteResponse m
                 ? new RaftMessage.PreVoteResponse(m.term(), m.campaignTerm(), m.granted())

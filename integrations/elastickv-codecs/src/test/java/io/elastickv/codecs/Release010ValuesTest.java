@@ -36,8 +36,8 @@ import tools.jackson.databind.annotation.JsonNaming;
 import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.util.StdConverter;
 
-/** Tests that the values which commit 385b628a stored and read back correctly can still be read and written. */
-final class SecondReleaseValuesTest {
+/** Tests that the values which release 0.1.0 stored and read back correctly can still be read and written. */
+final class Release010ValuesTest {
     static final class ToCents extends ValueSerializer<BigDecimal> {
         @Override
         public void serialize(BigDecimal value, JsonGenerator out, SerializationContext context) {
@@ -133,7 +133,7 @@ final class SecondReleaseValuesTest {
     @JsonIgnoreProperties(ignoreUnknown = true)
     record User(String userName, int loginCount) {}
 
-    /** Returns values, and the JSON that commit 385b628a writes for them. */
+    /** Returns values, and the JSON that release 0.1.0 writes for them. */
     static Stream<Arguments> stored() {
         return Stream.of(
                 arguments(new Price(new BigDecimal("12.50")), "{'amount':12.50}"),

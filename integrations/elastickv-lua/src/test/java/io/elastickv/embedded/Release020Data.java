@@ -7,12 +7,12 @@ import java.time.Duration;
 import java.util.Properties;
 import org.junit.jupiter.api.Test;
 
-/** Tests the data that commit d1ad5c86 wrote with one engine. The tests need Redis commands and Lua scripts. */
-abstract class ThirdReleaseData extends ReleasedDataContract {
+/** Tests the data that release 0.2.0 wrote with one engine. The tests need Redis commands and Lua scripts. */
+abstract class Release020Data extends ReleasedDataContract {
     /** The length of all delays, visibility timeouts and times to live in the data. */
     static final Duration LIFETIME = Duration.ofHours(1);
 
-    ThirdReleaseData(String archive, TestEngine engine, int subnet) {
+    Release020Data(String archive, TestEngine engine, int subnet) {
         super(archive, engine, subnet, 3);
     }
 

@@ -12,12 +12,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Upgrades three processes from commit d1ad5c86 to this version, under a load that uses every service. The test is in
+ * Upgrades three processes from release 0.2.0 to this version, under a load that uses every service. The test is in
  * this module because the load includes Redis commands and Lua scripts.
  */
 @Timeout(480)
 @Tag("ci")
-final class UpgradeFromThirdReleaseIT {
+final class UpgradeFrom020IT {
     private static final String WORK = ThirdVersionWork.class.getName();
 
     private static Path release;
