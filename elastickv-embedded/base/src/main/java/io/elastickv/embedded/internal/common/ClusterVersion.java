@@ -24,8 +24,11 @@ public final class ClusterVersion {
     /** The cluster version of release 0.3.0, commit 79717b2a. */
     public static final int FOURTH = 4;
 
+    /** The cluster version of the commands and formats that were added after release 0.3.0. */
+    public static final int FIFTH = 5;
+
     /** The name of the release that introduced each cluster version, starting with {@link #FIRST}. */
-    private static final List<String> RELEASES = List.of("0.0.1", "0.1.0", "0.2.0", "0.3.0");
+    private static final List<String> RELEASES = List.of("0.0.1", "0.1.0", "0.2.0", "0.3.0", "0.4.0");
 
     /** The newest cluster version that this library supports. */
     public static final int CURRENT = RELEASES.size();
