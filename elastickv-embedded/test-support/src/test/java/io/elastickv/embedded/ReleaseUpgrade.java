@@ -36,12 +36,12 @@ public final class ReleaseUpgrade implements AutoCloseable {
     /**
      * Starts the members with the released library.
      *
-     * @param release the classes from {@link ReleasedLibrary#compile}
+     * @param release the class path from {@link ReleasedLibrary#compile}
      * @param from the cluster version of the release
      * @param moreSettings further settings of {@link ProcessNode}
      */
-    public ReleaseUpgrade(Path directory, Path release, int from, Map<String, String> moreSettings) {
-        this.release = release.toString();
+    public ReleaseUpgrade(Path directory, String release, int from, Map<String, String> moreSettings) {
+        this.release = release;
         this.from = from;
         settings.putAll(moreSettings);
         settings.put("patch", this.release);

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class UpgradeFrom020IT {
     private static final String WORK = ThirdVersionWork.class.getName();
 
-    private static Path release;
+    private static String release;
 
     @TempDir
     Path directory;

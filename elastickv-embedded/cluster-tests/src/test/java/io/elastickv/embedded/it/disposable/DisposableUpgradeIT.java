@@ -30,7 +30,7 @@ final class DisposableUpgradeIT {
 
     @Test
     void aReleasedClusterIsUpgradedMadeDisposableAndReplacedWithoutAFailedCall() throws Exception {
-        Path release = ReleasedLibrary.compile("d1ad5c86", directory, "elastickv-api", "elastickv-embedded");
+        String release = ReleasedLibrary.compile("d1ad5c86", directory, "elastickv-api", "elastickv-embedded");
         Map<String, String> disposable =
                 Map.of("meetingPlace", directory.resolve("meeting").toString());
         try (ReleaseUpgrade upgrade = new ReleaseUpgrade(directory, release, ClusterVersion.THIRD, Map.of());

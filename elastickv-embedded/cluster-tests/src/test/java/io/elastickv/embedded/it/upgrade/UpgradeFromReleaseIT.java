@@ -31,7 +31,7 @@ final class UpgradeFromReleaseIT {
 
     @Test
     void noCallFailsAndTheReleaseRefusesTheDirectoryAfterwards() throws Exception {
-        Path release = ReleasedLibrary.compile("385b628a", directory, "elastickv-api", "elastickv-embedded");
+        String release = ReleasedLibrary.compile("385b628a", directory, "elastickv-api", "elastickv-embedded");
         try (ReleaseUpgrade upgrade = new ReleaseUpgrade(directory, release, ClusterVersion.SECOND, Map.of())) {
             DistributedMap<String, String> orders =
                     upgrade.cluster.client().map("orders", Codecs.utf8(), Codecs.utf8());
