@@ -1,0 +1,47 @@
+package io.elastickv.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Upgrades three processes from a release to this version, under a load that uses every service. The class is in this
+ * module because the load includes Redis commands and Lua scripts.
+ *
+ * @param commit the commit of the release
+ * @param version the cluster version of the release
+ */
+record ServicesUpgrade(String commit, int version) {
+    void onTheDefaultEngine(Path directory) throws Exception {
+        run(directory, Map.of());
+    }
+
+    void onJGroupsRaft(Path directory) throws Exception {
+        run(directory, Map.of("engine", JGroupsEngine.class.getName()), "elastickv-jgroups-raft");
+    }
+
+    void onTheDiskStorage(Path directory) throws Exception {
+        run(directory, Map.of("storage", StorageEngine.DISK.name()), "elastickv-rocksdb");
+    }
+
+    private void run(Path directory, Map<String, String> moreSettings, String... moreModules) throws Exception {
+        List<String> modules = new ArrayList<>(
+                List.of("elastickv-api", "elastickv-embedded", "elastickv-redis-adapter", "integrations/elastickv-lua"));
+        modules.addAll(List.of(moreModules));
+        String release = ReleasedLibrary.compile(commit, directory, modules.toArray(String[]::new));
+        Map<String, String> settings = new HashMap<>(moreSettings);
+        settings.put("work", ThirdVersionWork.class.getName());
+        try (ReleaseUpgrade upgrade = new ReleaseUpgrade(directory, release, version, settings)) {
+            long iterations = upgrade.run(() -> {});
+            assertThat(ServicesLoad.unknownCalls(upgrade.cluster.client())).isZero();
+            ThirdVersionWork.checkTotals(upgrade.cluster.client(), iterations);
+            upgrade.assertClusterRefusesTheRelease();
+            upgrade.assertReleaseRefusesTheDirectory(
+                    "(cluster version " + version + ")", "start the node with the newer version of the library");
+        }
+    }
+}
