@@ -97,6 +97,11 @@ public abstract class ReleasedDataContract {
     /** Changes the data after the last check, as an application would after the upgrade. */
     protected void keepUsing(ElastickvNode node, Properties notes) throws Exception {}
 
+    /** Returns the storage of the nodes. */
+    protected StorageEngine storage() {
+        return StorageEngine.HEAP;
+    }
+
     /** Returns the wall clock of the nodes. */
     protected final InstantSource clock() {
         return InstantSource.offset(InstantSource.system(), Duration.ofMillis(clockOffsetMillis));
@@ -139,7 +144,8 @@ public abstract class ReleasedDataContract {
         return notes;
     }
 
-    private static void save(Properties notes, Path cluster) throws IOException {
+    /** Saves the notes in a directory, together with the current time. */
+    static void save(Properties notes, Path cluster) throws IOException {
         notes.setProperty(WRITTEN_AT, Long.toString(System.currentTimeMillis()));
         try (Writer out = Files.newBufferedWriter(cluster.resolve("notes.properties"))) {
             notes.store(out, null);
@@ -148,7 +154,12 @@ public abstract class ReleasedDataContract {
 
     @BeforeEach
     final void unpack() throws IOException {
-        try (InputStream file = Objects.requireNonNull(getClass().getResourceAsStream(archive));
+        extract(getClass(), archive, directory);
+    }
+
+    /** Extracts a zip resource in the package of a test. */
+    static void extract(Class<?> test, String archive, Path directory) throws IOException {
+        try (InputStream file = Objects.requireNonNull(test.getResourceAsStream(archive));
                 ZipInputStream zip = new ZipInputStream(file)) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
                 Path target = directory.resolve(entry.getName());
@@ -210,12 +221,22 @@ public abstract class ReleasedDataContract {
      * on the date of the test run.
      */
     protected final Properties travelTo(String cluster, Duration later) throws IOException {
+        Properties notes = load(directory.resolve(cluster));
+        clockOffsetMillis = clockOffset(notes).plus(later).toMillis();
+        return notes;
+    }
+
+    /** Returns the offset that sets a clock back to the time at which the notes were saved. */
+    static Duration clockOffset(Properties notes) {
+        return Duration.ofMillis(Long.parseLong(notes.getProperty(WRITTEN_AT)) - System.currentTimeMillis());
+    }
+
+    /** Reads the notes that {@link #save} wrote. */
+    static Properties load(Path cluster) throws IOException {
         Properties notes = new Properties();
-        try (Reader in = Files.newBufferedReader(directory.resolve(cluster).resolve("notes.properties"))) {
+        try (Reader in = Files.newBufferedReader(cluster.resolve("notes.properties"))) {
             notes.load(in);
         }
-        clockOffsetMillis =
-                Long.parseLong(notes.getProperty(WRITTEN_AT)) + later.toMillis() - System.currentTimeMillis();
         return notes;
     }
 
@@ -239,7 +260,7 @@ public abstract class ReleasedDataContract {
                     .address(hosts.get(i - 1), 7801)
                     .seeds(hosts.stream().map(host -> host + ":7801").toList())
                     .shards(2)
-                    .storage(StorageEngine.HEAP)
+                    .storage(storage())
                     .checkpoints(16 << 10, 1 << 20)
                     .segmentBytes(1 << 20)
                     .requestTimeout(PATIENCE)
@@ -257,7 +278,7 @@ public abstract class ReleasedDataContract {
      * {@code ClusterVersion.CURRENT} is not a compile-time constant, so its value comes from the library that is
      * loaded.
      */
-    private static void awaitCurrentVersion(ElastickvNode node) {
+    static void awaitCurrentVersion(ElastickvNode node) {
         await().atMost(PATIENCE)
                 .until(() -> node.admin().upgradeStatus(PATIENCE).activeVersion() == ClusterVersion.CURRENT);
     }

@@ -1,6 +1,6 @@
 package io.elastickv.embedded;
 
-import static io.elastickv.embedded.Release020Data.LIFETIME;
+import static io.elastickv.embedded.ReleasedContents.LIFETIME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.Codecs;
@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The ranges, queues, sets and topics in the data of release 0.2.0. {@link #write} uses the API of that release. */
+/** The ranges, queues, sets and topics in released data. {@link #write} uses the API of release 0.2.0. */
 final class ReleasedCollections {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final List<String> FEW = List.of("a", "b", "c");

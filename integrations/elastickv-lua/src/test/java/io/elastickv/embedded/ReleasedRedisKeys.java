@@ -1,7 +1,7 @@
 package io.elastickv.embedded;
 
 import static io.elastickv.embedded.ReleasedCollections.MANY;
-import static io.elastickv.embedded.Release020Data.LIFETIME;
+import static io.elastickv.embedded.ReleasedContents.LIFETIME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -10,7 +10,7 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The Redis keys in the data of release 0.2.0. Each type has a small key and a key of many pages. */
+/** The Redis keys in released data. Each type has a small key and a key of many pages. */
 final class ReleasedRedisKeys {
     private static final List<Integer> SIZES = List.of(3, MANY.size());
     private static final int ENTRIES = 250;
