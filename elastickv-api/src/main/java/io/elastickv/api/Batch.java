@@ -40,9 +40,9 @@ public final class Batch {
     }
 
     /**
-     * A batch step of a kind that already existed in release 0.0.1. Newer kinds of steps implement
-     * {@link Action} instead. Adding them to this sealed interface would break applications that have an exhaustive
-     * {@code switch} over {@code Step}.
+     * A batch step of a kind that already existed in release 0.0.1. Newer kinds of steps implement {@link Action}
+     * instead. Adding them to this sealed interface would break applications that have an exhaustive {@code switch}
+     * over {@code Step}.
      */
     public sealed interface Step extends Action {
         @Override

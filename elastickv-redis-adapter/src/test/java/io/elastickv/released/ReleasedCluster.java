@@ -19,9 +19,9 @@ import java.util.Optional;
 import org.awaitility.Awaitility;
 
 /**
- * A three-node cluster whose data was written by release 0.0.1. The file
- * {@code released/cluster.zip} was produced by running {@link #main} with the classes of that commit. This class may
- * therefore use only the API of that commit. The data contains the addresses of the members.
+ * A three-node cluster whose data was written by release 0.0.1. The file {@code released/cluster.zip} was produced by
+ * running {@link #main} with the classes of that commit. This class may therefore use only the API of that commit. The
+ * data contains the addresses of the members.
  */
 @SuppressWarnings("deprecation") // calls as programs of release 0.0.1 do
 final class ReleasedCluster {

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that the current code can open all data that release 0.0.1 wrote, although the processes that wrote the
- * data were killed.
+ * Checks that the current code can open all data that release 0.0.1 wrote, although the processes that wrote the data
+ * were killed.
  */
 @Timeout(180)
 class ReleasedDataIT {

@@ -32,10 +32,11 @@ final class JarCacheTest {
 
     @Test
     void aFailedBuildLeavesNothingInTheCache() {
-        assertThatIOException().isThrownBy(() -> get(jar -> {
-            write(jar);
-            throw new IOException("the compiler has failed");
-        }));
+        assertThatIOException()
+                .isThrownBy(() -> get(jar -> {
+                    write(jar);
+                    throw new IOException("the compiler has failed");
+                }));
         assertThat(root).isEmptyDirectory();
     }
 

@@ -40,8 +40,13 @@ public final class ReleasedLibrary {
         List<String> jars = new ArrayList<>();
         for (String module : modules) {
             String name = "%s/%s-java%s-v%s.jar"
-                    .formatted(commit, Path.of(module).getFileName(), Runtime.version().feature(), RECIPE);
-            jars.add(cache.get(name, directory, jar -> build(commit, module, jars, jar)).toString());
+                    .formatted(
+                            commit,
+                            Path.of(module).getFileName(),
+                            Runtime.version().feature(),
+                            RECIPE);
+            jars.add(cache.get(name, directory, jar -> build(commit, module, jars, jar))
+                    .toString());
         }
         return String.join(File.pathSeparator, jars);
     }
@@ -80,13 +85,19 @@ public final class ReleasedLibrary {
         classPath.add(ProcessMember.CLASS_PATH);
         // Inline string concatenation saves every node process from linking each concatenation at its first use.
         List<String> options = List.of(
-                "-proc:none", "-Xlint:none", "-XDstringConcat=inline", "-cp", String.join(File.pathSeparator, classPath));
+                "-proc:none",
+                "-Xlint:none",
+                "-XDstringConcat=inline",
+                "-cp",
+                String.join(File.pathSeparator, classPath));
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         try (StandardJavaFileManager files = compiler.getStandardFileManager(null, null, StandardCharsets.UTF_8)) {
             files.setLocationFromPaths(StandardLocation.SOURCE_PATH, List.of());
             files.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(output));
             StringWriter messages = new StringWriter();
-            boolean compiled = compiler.getTask(messages, files, null, options, null, files.getJavaFileObjectsFromPaths(sources)).call();
+            boolean compiled = compiler.getTask(
+                            messages, files, null, options, null, files.getJavaFileObjectsFromPaths(sources))
+                    .call();
             assertThat(compiled).as("The release compiles. %s", messages).isTrue();
         }
     }

@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  * Each iteration increments shared counters. In the end, each counter must equal the total number of iterations of all
  * loads.
  *
- * <p>This class also runs with the released libraries from release 0.1.0 on, and uses only the API of the library
- * that is loaded.
+ * <p>This class also runs with the released libraries from release 0.1.0 on, and uses only the API of the library that
+ * is loaded.
  */
 final class ServicesLoad implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);

@@ -20,9 +20,9 @@ import org.slf4j.LoggerFactory;
  * the codec switches to Jackson 3. Deciding during serialization also covers classes that are known only at run time,
  * such as subtypes.
  *
- * <p>Release 0.1.0 ignored Jackson 3 annotations. In this class, the <em>legacy form</em> is the JSON
- * that results from ignoring those annotations. Values that were stored in the legacy form remain readable. Keys are
- * still written in the legacy form, because existing entries would otherwise not be found.
+ * <p>Release 0.1.0 ignored Jackson 3 annotations. In this class, the <em>legacy form</em> is the JSON that results from
+ * ignoring those annotations. Values that were stored in the legacy form remain readable. Keys are still written in the
+ * legacy form, because existing entries would otherwise not be found.
  */
 final class DefaultJsonCodec<T> implements Codec<T> {
     private static final Logger LOG = LoggerFactory.getLogger(DefaultJsonCodec.class);
@@ -65,9 +65,8 @@ final class DefaultJsonCodec<T> implements Codec<T> {
     /**
      * Returns a key codec that applies all annotations, including those of Jackson 3.
      *
-     * <p>Do not use this codec for keys that release 0.1.0 may have stored. That release ignored
-     * Jackson 3 annotations. This codec may produce different bytes for the same key, and would then not find the
-     * stored entry.
+     * <p>Do not use this codec for keys that release 0.1.0 may have stored. That release ignored Jackson 3 annotations.
+     * This codec may produce different bytes for the same key, and would then not find the stored entry.
      */
     static <T> Codec<T> forNewKeys(Type type) {
         return new DefaultJsonCodec<>(type, false);

@@ -43,8 +43,8 @@ final class Jackson2Adapter implements JacksonAdapter {
 
     /**
      * Returns a Jackson 2 mapper that tolerates classes with Jackson 3 annotations by ignoring those annotations, as
-     * release 0.1.0 did. The mapper still rejects a class with Jackson 3's {@code @JsonSerialize}. That annotation
-     * may be there to mask a secret, and ignoring it would store the secret in clear.
+     * release 0.1.0 did. The mapper still rejects a class with Jackson 3's {@code @JsonSerialize}. That annotation may
+     * be there to mask a secret, and ignoring it would store the secret in clear.
      */
     static JsonClasses refusingOnlyMasks() {
         return RefusingOnlyMasks.INSTANCE;

@@ -37,8 +37,8 @@ final class Jackson3Adapter implements JacksonAdapter {
     static final JsonClasses DEFAULT = new JsonClasses(CHECKING, true);
 
     /**
-     * A Jackson 3 mapper that ignores Jackson 3 annotations. The mapper imitates release 0.1.0, which
-     * used Jackson 2 and therefore did not apply these annotations.
+     * A Jackson 3 mapper that ignores Jackson 3 annotations. The mapper imitates release 0.1.0, which used Jackson 2
+     * and therefore did not apply these annotations.
      */
     static final JsonClasses LEGACY = new JsonClasses(IGNORING, true);
 

@@ -19,8 +19,8 @@ import java.util.Properties;
 import java.util.Set;
 
 /**
- * Tests the codecs against JSON keys and values that release 0.1.0 stored. An old entry can be found
- * only if its key still has the same encoding.
+ * Tests the codecs against JSON keys and values that release 0.1.0 stored. An old entry can be found only if its key
+ * still has the same encoding.
  */
 final class ReleasedJsonIT extends ReleasedDataContract {
     enum State {

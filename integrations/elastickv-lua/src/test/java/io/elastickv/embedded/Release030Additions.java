@@ -47,7 +47,9 @@ final class Release030Additions {
 
         redis.call("SET marked " + MARKED);
         redis.call("PFADD visitors:few 0 1 2");
-        redis.jedis.pfadd("visitors:many", IntStream.range(0, 5_000).mapToObj(Integer::toString).toArray(String[]::new));
+        redis.jedis.pfadd(
+                "visitors:many",
+                IntStream.range(0, 5_000).mapToObj(Integer::toString).toArray(String[]::new));
         notes.setProperty("visitors", redis.call("PFCOUNT visitors:many"));
     }
 
@@ -65,9 +67,13 @@ final class Release030Additions {
     void keepUsing(Properties notes) {
         mails.enqueue("duplicate", WHILE_QUEUED);
         mails.enqueue("duplicate", IN_WINDOW);
-        assertThat(mails.cancel(Long.parseLong(notes.getProperty("delayedMail")))).isTrue();
-        assertThat(mails.requeueDeadLetter(Long.parseLong(notes.getProperty("deadMail")))).isTrue();
-        assertThat(mails.receive(10, PATIENCE)).map(QueueMessage::value).containsExactlyInAnyOrder("dead", "first", "last");
+        assertThat(mails.cancel(Long.parseLong(notes.getProperty("delayedMail"))))
+                .isTrue();
+        assertThat(mails.requeueDeadLetter(Long.parseLong(notes.getProperty("deadMail"))))
+                .isTrue();
+        assertThat(mails.receive(10, PATIENCE))
+                .map(QueueMessage::value)
+                .containsExactlyInAnyOrder("dead", "first", "last");
 
         assertThat(redis.call("GETDEL marked")).isEqualTo(MARKED);
         assertThat(redis.call("PFADD visitors:many 4999")).isEqualTo("0");

@@ -102,15 +102,18 @@ final class Release030MeetingPlaceIT {
     }
 
     private static DisposableCluster cluster(Path nodes, MeetingPlace place) {
-        return new DisposableCluster(nodes, builder -> builder.meetingPlace(place)
-                .address("127.42.10.1", 0)
-                .shards(2)
-                .requestTimeout(PATIENCE)
-                .handOverTimeout(PATIENCE));
+        return new DisposableCluster(
+                nodes,
+                builder -> builder.meetingPlace(place)
+                        .address("127.42.10.1", 0)
+                        .shards(2)
+                        .requestTimeout(PATIENCE)
+                        .handOverTimeout(PATIENCE));
     }
 
     private static ElastickvNode start(DisposableCluster cluster, String name, Duration clockOffset) {
-        ElastickvNode node = cluster.start(name, cluster.directoryOf(name), builder -> cluster.shiftClock(builder, clockOffset));
+        ElastickvNode node =
+                cluster.start(name, cluster.directoryOf(name), builder -> cluster.shiftClock(builder, clockOffset));
         node.awaitReady(PATIENCE);
         ReleasedDataContract.awaitCurrentVersion(node);
         return node;

@@ -29,8 +29,8 @@ record ServicesUpgrade(String commit, int version) {
     }
 
     private void run(Path directory, Map<String, String> moreSettings, String... moreModules) throws Exception {
-        List<String> modules = new ArrayList<>(
-                List.of("elastickv-api", "elastickv-embedded", "elastickv-redis-adapter", "integrations/elastickv-lua"));
+        List<String> modules = new ArrayList<>(List.of(
+                "elastickv-api", "elastickv-embedded", "elastickv-redis-adapter", "integrations/elastickv-lua"));
         modules.addAll(List.of(moreModules));
         String release = ReleasedLibrary.compile(commit, directory, modules.toArray(String[]::new));
         Map<String, String> settings = new HashMap<>(moreSettings);

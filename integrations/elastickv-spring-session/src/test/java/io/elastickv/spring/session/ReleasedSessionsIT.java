@@ -10,9 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Properties;
 
-/**
- * Tests reading the HTTP sessions that release 0.1.0 stored, including their index by principal name.
- */
+/** Tests reading the HTTP sessions that release 0.1.0 stored, including their index by principal name. */
 final class ReleasedSessionsIT extends ReleasedDataContract {
     private static final Duration CENTURY = Duration.ofDays(36_500);
     private static final String PRINCIPAL = "user {1}";

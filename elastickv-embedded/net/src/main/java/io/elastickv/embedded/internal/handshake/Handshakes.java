@@ -97,8 +97,8 @@ public final class Handshakes implements AutoCloseable {
      * Connects a second time after the peer has closed the first connection without a reply. If the peer was stopping,
      * it no longer listens, and the caller learns at once that the peer is gone.
      *
-     * <p>A second connection that ends in the same way reveals nothing about the peer. A node of release 0.0.1
-     * behaves like that, but so does a proxy in front of a node that is down.
+     * <p>A second connection that ends in the same way reveals nothing about the peer. A node of release 0.0.1 behaves
+     * like that, but so does a proxy in front of a node that is down.
      */
     private PeerSocket connectAgain(InetSocketAddress to, Announcement own) throws IOException {
         try {
@@ -141,8 +141,8 @@ public final class Handshakes implements AutoCloseable {
     }
 
     /**
-     * Thrown when the peer closes the connection without a reply. A node of release 0.0.1 does so because it does
-     * not recognize the first message of the handshake, the {@link Announcement}.
+     * Thrown when the peer closes the connection without a reply. A node of release 0.0.1 does so because it does not
+     * recognize the first message of the handshake, the {@link Announcement}.
      */
     private static final class HungUpException extends IOException {
         private static final long serialVersionUID = 1L;

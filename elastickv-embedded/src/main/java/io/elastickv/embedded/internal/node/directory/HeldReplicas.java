@@ -54,10 +54,10 @@ public record HeldReplicas(
     public static final int OLDEST_VERSION = 1;
 
     /**
-     * The format number that is written to the {@value #FILE} file to lock release 0.0.1 out of the
-     * data directory. That release does not know this number, and so rejects the directory. A node writes this number
-     * once its log may contain commands that release 0.0.1 does not support. The rest of the file is the same as
-     * with the usual format number, {@link #VERSION}.
+     * The format number that is written to the {@value #FILE} file to lock release 0.0.1 out of the data directory.
+     * That release does not know this number, and so rejects the directory. A node writes this number once its log may
+     * contain commands that release 0.0.1 does not support. The rest of the file is the same as with the usual format
+     * number, {@link #VERSION}.
      */
     public static final int NEWEST_VERSION = 3;
 

@@ -181,8 +181,8 @@ final class CatalogCodec {
      * Encodes the settings as a catalog record. The format depends on the cluster version, a number that identifies the
      * features that all nodes support.
      *
-     * <p>At cluster version {@link ClusterVersion#FIRST}, this method writes the original format, so that nodes of release
-     * 0.0.1 can read the record. At later cluster versions, this method writes a newer format, which also
+     * <p>At cluster version {@link ClusterVersion#FIRST}, this method writes the original format, so that nodes of
+     * release 0.0.1 can read the record. At later cluster versions, this method writes a newer format, which also
      * stores the cluster version.
      */
     static byte[] encode(CatalogSettings settings) {

@@ -29,10 +29,7 @@ public record CatalogSettings(
         }
     }
 
-    /**
-     * Creates settings with cluster version 1, for a cluster in which some nodes may still run release
-     * 0.0.1.
-     */
+    /** Creates settings with cluster version 1, for a cluster in which some nodes may still run release 0.0.1. */
     public CatalogSettings(int replicationFactor, AutomationSwitches automation, int minShards) {
         this(replicationFactor, automation, minShards, ClusterVersion.FIRST, false);
     }

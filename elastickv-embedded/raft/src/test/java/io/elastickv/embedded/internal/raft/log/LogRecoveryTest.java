@@ -491,7 +491,7 @@ class LogRecoveryTest {
                     .hasMessageContaining("has format version " + version)
                     .hasMessageContaining("this release reads version 2")
                     .hasMessageContaining(FIRST.toString())
-                    .hasMessageContaining(version == 1 ? "older than the first released" : "or a newer one");
+                    .hasMessageContaining(version == 1 ? "older than that of release 0.0.1" : "or a newer one");
         }
     }
 

@@ -19,8 +19,8 @@ public sealed interface TransactionQuery extends SlotQuery.OfService {
      * Reads keys of one slot for a transaction while the second cluster version is active. The result is
      * {@link TransactionAnswer.Observed}.
      *
-     * @param yields whether this read lets a waiting writer of the same keys go first. Only replicas of release 0.1.0 use
-     *     this flag. Later releases ignore the flag, because they queue writers at the leader.
+     * @param yields whether this read lets a waiting writer of the same keys go first. Only replicas of release 0.1.0
+     *     use this flag. Later releases ignore the flag, because they queue writers at the leader.
      */
     record Observe(int slot, List<byte[]> keys, boolean withValues, boolean yields) implements TransactionQuery {
 

@@ -59,8 +59,8 @@ public final class RaftMessageCodec {
 
     /**
      * The marker byte between a message's mandatory fields and its optional fields. The marker and the optional fields
-     * are written only if at least one optional field is non-zero. Release 0.0.1 does not know the
-     * optional fields and stops reading before the marker.
+     * are written only if at least one optional field is non-zero. Release 0.0.1 does not know the optional fields and
+     * stops reading before the marker.
      *
      * <p>No message starts with the marker byte. After the mandatory fields, a decoder can therefore tell from the next
      * byte whether optional fields follow or the next message begins.

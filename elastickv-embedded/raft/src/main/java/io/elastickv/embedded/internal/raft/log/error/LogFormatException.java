@@ -27,7 +27,7 @@ public final class LogFormatException extends LogException {
                 file,
                 what,
                 version < LogFormat.VERSION
-                        ? "The segment's format is older than the first released format. Keep a copy of the"
+                        ? "The segment's format is older than that of release 0.0.1. Keep a copy of the"
                                 + " directory, then replace this node with an empty node."
                         : NEWER);
     }
