@@ -874,7 +874,7 @@
         <profile>
             <id>release</id>
             <properties>
-                <revision>0.1.0</revision>
+                <revision>0.4.0</revision>
                 <!-- Deploys to a local folder with the layout and checksums of a Maven repository. Nothing is
                      uploaded. -->
                 <altDeploymentRepository>release::file:${maven.multiModuleProjectDirectory}/target/release</altDeploymentRepository>
@@ -1007,6 +1007,38 @@
                                     <oldVersion>
                                         <file>
                                             <path>${project.basedir}/src/test/released/api-d1ad5c86.jar</path>
+                                        </file>
+                                    </oldVersion>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+        <profile>
+            <id>compatibility-79717b2a</id>
+            <activation>
+                <file>
+                    <exists>src/test/released/api-79717b2a.jar</exists>
+                </file>
+            </activation>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>com.github.siom79.japicmp</groupId>
+                        <artifactId>japicmp-maven-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <id>79717b2a</id>
+                                <phase>${japicmp.phase}</phase>
+                                <goals>
+                                    <goal>cmp</goal>
+                                </goals>
+                                <configuration>
+                                    <oldVersion>
+                                        <file>
+                                            <path>${project.basedir}/src/test/released/api-79717b2a.jar</path>
                                         </file>
                                     </oldVersion>
                                 </configuration>
