@@ -18,6 +18,7 @@
         <maven.deploy.skip>true</maven.deploy.skip>
         <maven.javadoc.skip>true</maven.javadoc.skip>
         <module.name>io.elastickv.samples</module.name>
+        <it.forks>2</it.forks>
     </properties>
 
     <dependencies>
@@ -70,6 +71,11 @@
             <groupId>ch.qos.logback</groupId>
             <artifactId>logback-classic</artifactId>
             <scope>compile</scope>
+        </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-embedded-test-support</artifactId>
+            <type>test-jar</type>
         </dependency>
     </dependencies>
 

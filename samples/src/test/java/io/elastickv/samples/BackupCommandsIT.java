@@ -3,6 +3,7 @@ package io.elastickv.samples;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.cli.internal.ExitCode;
+import io.elastickv.embedded.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

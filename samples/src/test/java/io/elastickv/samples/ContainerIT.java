@@ -2,6 +2,7 @@ package io.elastickv.samples;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.FreePorts;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
