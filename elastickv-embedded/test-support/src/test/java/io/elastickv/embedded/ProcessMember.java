@@ -84,6 +84,10 @@ public final class ProcessMember {
                 command.add(argument);
             }
         }
+        if (!settings.containsKey("patch")) {
+            // Shortens the start. The tests within one JVM verify the same classes.
+            command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
+        }
         command.add("-cp");
         command.add(
                 settings.containsKey("patch") ? settings.get("patch") + File.pathSeparator + CLASS_PATH : CLASS_PATH);

@@ -70,7 +70,7 @@ public final class ReleaseUpgrade implements AutoCloseable {
         Grant held = ServicesLoad.heldLock(client).tryAcquire(PATIENCE).orElseThrow();
         CompletableFuture<Grant> successor = ServicesLoad.heldLock(client).acquireAsync();
         long iterations = 0;
-        try (SteadyLoad registers = new SteadyLoad(client);
+        try (SteadyLoad registers = SteadyLoad.paced(client);
                 ServicesLoad services = ServicesLoad.start(client, settings)) {
             for (int i = 0; i < cluster.size(); i++) {
                 startServices(cluster.member(i), from);

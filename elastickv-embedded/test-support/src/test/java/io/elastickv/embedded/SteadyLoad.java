@@ -8,6 +8,7 @@ import io.elastickv.embedded.history.LinearizabilityChecker;
 import io.elastickv.embedded.history.Operation;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * Reads and writes registers through one node while a test disrupts the other nodes. No disruption may be visible to
@@ -22,8 +23,23 @@ public final class SteadyLoad implements AutoCloseable {
 
     /** Starts a load on keys with the given prefix. The check assumes that these keys do not exist yet. */
     public SteadyLoad(ElastickvNode node, String keyPrefix) {
-        this.load = new RegisterLoad(
-                () -> List.of(node), 1, 3, 16, Duration.ofSeconds(10), "", keyPrefix, new HistoryRecorder());
+        this(() -> List.of(node), keyPrefix);
+    }
+
+    private SteadyLoad(Supplier<List<ElastickvNode>> nodes, String keyPrefix) {
+        this.load = new RegisterLoad(nodes, 1, 3, 16, Duration.ofSeconds(10), "", keyPrefix, new HistoryRecorder());
+    }
+
+    /**
+     * Starts a load that pauses before each call, and so leaves processor time for the processes that a test starts.
+     */
+    public static SteadyLoad paced(ElastickvNode node) {
+        return new SteadyLoad(
+                () -> {
+                    DisposableProcess.pace();
+                    return List.of(node);
+                },
+                "r");
     }
 
     public void awaitProgress() {

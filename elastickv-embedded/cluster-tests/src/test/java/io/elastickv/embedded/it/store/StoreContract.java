@@ -495,7 +495,7 @@ abstract class StoreContract {
                     cursor = next.next();
                     assertThat(page).as("pages").isLessThan(5_000);
                 } while (!cursor.isStart());
-                assertThat(seen).containsAll(stable);
+                assertThat(stable).allMatch(seen::contains);
             }
         } finally {
             stop.set(true);

@@ -53,7 +53,7 @@ final class RollingUpgradeIT {
             // is active, because holdUpgrade() would block the activation.
             await().atMost(PATIENCE).until(() -> admin.upgradeStatus(PATIENCE).activeVersion() == NEXT - 1);
             admin.holdUpgrade(PATIENCE);
-            try (SteadyLoad load = new SteadyLoad(cluster.client())) {
+            try (SteadyLoad load = SteadyLoad.paced(cluster.client())) {
                 settings.put("patch", next);
                 replaceAll(cluster, load);
                 assertThat(cluster.member(0).ask(NEW_COMMAND).join())

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.ShallowStack;
 import io.elastickv.embedded.internal.command.field.Blocker;
 import io.elastickv.embedded.internal.command.field.TransactionId;
 import io.elastickv.embedded.internal.common.RpcMethods;
@@ -114,6 +115,7 @@ class RouterProtocolTest {
     }
 
     @Test
+    @ShallowStack
     void damagedClaimsAreRefusedOrRead() {
         long seed = new Random().nextLong();
         Random random = new Random(seed);
@@ -166,6 +168,7 @@ class RouterProtocolTest {
     }
 
     @Test
+    @ShallowStack
     void whateverBytesComeOnlyTheStatedExceptionLeaves() {
         long seed = new Random().nextLong();
         Random random = new Random(seed);

@@ -23,44 +23,47 @@ class PlantedBugsTest {
      * For each rare bug, the seed that most recently exposed the bug. The test tries that seed first. If the bug does
      * not show, the test searches all seeds.
      */
-    private static final Map<PlantedBug, Integer> SHOWN_BY = Map.of(
-            PlantedBug.READS_WITHOUT_A_ROUND, 16,
-            PlantedBug.READS_BEFORE_THE_NOOP, 31,
-            PlantedBug.THE_LOG_IS_READ_BEFORE_IT_IS_WRITTEN, 132,
-            PlantedBug.CHECKPOINTS_WITHOUT_COPY_ON_WRITE, 96,
-            PlantedBug.WIPED_NODES_COME_BACK_AS_THEMSELVES, 243,
-            PlantedBug.SESSIONS_ARE_NOT_HANDED_OVER, 87,
-            PlantedBug.DRIVERS_ARE_NOT_FENCED, 11,
-            PlantedBug.TIME_STAYS_BEHIND_IN_A_MERGE, 10);
+    private static final Map<Enum<?>, Integer> SHOWN_BY = Map.ofEntries(
+            Map.entry(PlantedBug.READS_WITHOUT_A_ROUND, 16),
+            Map.entry(PlantedBug.READS_BEFORE_THE_NOOP, 31),
+            Map.entry(PlantedBug.THE_LOG_IS_READ_BEFORE_IT_IS_WRITTEN, 132),
+            Map.entry(PlantedBug.CHECKPOINTS_WITHOUT_COPY_ON_WRITE, 96),
+            Map.entry(PlantedBug.WIPED_NODES_COME_BACK_AS_THEMSELVES, 243),
+            Map.entry(PlantedBug.SESSIONS_ARE_NOT_HANDED_OVER, 87),
+            Map.entry(PlantedBug.DRIVERS_ARE_NOT_FENCED, 11),
+            Map.entry(PlantedBug.TIME_STAYS_BEHIND_IN_A_MERGE, 10),
+            Map.entry(PlantedServiceBug.LEASES_EXPIRE_EARLY, 135),
+            Map.entry(PlantedServiceBug.READ_ONLY_KEYS_ARE_NOT_VALIDATED, 10),
+            Map.entry(PlantedRangeBug.RANGE_READS_WITHOUT_CONFIRMATION, 13));
 
     @ParameterizedTest
     @EnumSource
     void aPlantedBugIsFound(PlantedBug bug) {
-        search(bug, bug.mutation, SHOWN_BY.getOrDefault(bug, 1), "");
+        search(bug, bug.mutation, "");
     }
 
     @ParameterizedTest
     @EnumSource
     void aPlantedRangeBugIsFoundInTheHistoryOfAPartition(PlantedRangeBug bug) {
-        search(bug, bug.mutation, 1, PartitionWorkload.PROPERTY);
+        search(bug, bug.mutation, PartitionWorkload.PROPERTY);
     }
 
     @ParameterizedTest
     @EnumSource
     void aPlantedServiceBugIsFoundByItsSymptom(PlantedServiceBug bug) {
-        search(bug, bug.mutation, 1, bug.symptom);
+        search(bug, bug.mutation, bug.symptom);
     }
 
     @ParameterizedTest
     @EnumSource
     void aPlantedHandOverBugIsFoundByItsSymptom(PlantedHandOverBug bug) {
-        search(bug, bug.mutation, 1, bug.symptom);
+        search(bug, bug.mutation, bug.symptom);
     }
 
     /** Runs seeds until one reports a violation whose message starts with {@code property}. */
-    private static void search(Enum<?> bug, Mutation mutation, int firstSeed, String property) {
+    private static void search(Enum<?> bug, Mutation mutation, String property) {
         String found = null;
-        int seed = firstSeed;
+        int seed = SHOWN_BY.getOrDefault(bug, 1);
         int next = seed == 1 ? 2 : 1;
         int stuck = 0;
         long began = System.nanoTime();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.elastickv.embedded.ShallowStack;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.command.field.CommandLimits;
@@ -284,6 +285,7 @@ class CodecTest {
     }
 
     @Test
+    @ShallowStack
     void damagedBytesAreRefusedOrReadAndNothingElse() {
         long seed = System.nanoTime();
         Random random = new Random(seed);

@@ -30,16 +30,24 @@ class CorePlantedBugsTest {
      * For each rare bug, the seed that most recently exposed the bug. The test tries that seed first. If the bug does
      * not show, the test searches all seeds.
      */
-    private static final Map<Broken, Integer> SHOWN_BY = Map.of(
-            Broken.OLD_TERMS_COMMITTED_BY_COUNTING, 326,
-            Broken.FOLLOWERS_CONFIRM_WITHOUT_A_MAJORITY, 3844,
-            Broken.ROUNDS_CONFIRMED_BY_EARLIER_ACKS, 803,
-            Broken.VOTES_SENT_BEFORE_THEY_ARE_DURABLE, 517,
-            Broken.SUFFIX_KEPT_AFTER_A_SNAPSHOT_THAT_DOES_NOT_MATCH, 109,
-            Broken.COMMITTED_TAKEN_FOR_AGREED, 108,
-            Broken.PAIRS_LEFT_WITHOUT_THE_PARTNER, 332,
-            Broken.UNCOMMITTED_PAIRS_CLAIMED, 146,
-            Broken.PENDING_CHANGES_IGNORED_BY_THE_WINNER, 2725);
+    private static final Map<Broken, Integer> SHOWN_BY = Map.ofEntries(
+            Map.entry(Broken.OLD_TERMS_COMMITTED_BY_COUNTING, 326),
+            Map.entry(Broken.FOLLOWERS_CONFIRM_WITHOUT_A_MAJORITY, 3844),
+            Map.entry(Broken.ROUNDS_CONFIRMED_BY_EARLIER_ACKS, 803),
+            Map.entry(Broken.VOTES_SENT_BEFORE_THEY_ARE_DURABLE, 517),
+            Map.entry(Broken.SUFFIX_KEPT_AFTER_A_SNAPSHOT_THAT_DOES_NOT_MATCH, 109),
+            Map.entry(Broken.COMMITTED_TAKEN_FOR_AGREED, 108),
+            Map.entry(Broken.PAIRS_LEFT_WITHOUT_THE_PARTNER, 332),
+            Map.entry(Broken.UNCOMMITTED_PAIRS_CLAIMED, 146),
+            Map.entry(Broken.PENDING_CHANGES_IGNORED_BY_THE_WINNER, 2725),
+            Map.entry(Broken.VOTES_FORGOTTEN_IN_A_CRASH, 50),
+            Map.entry(Broken.OLD_SNAPSHOTS_ROLL_BACK, 61),
+            Map.entry(Broken.CONFIGURATIONS_IN_EFFECT_WHEN_COMMITTED, 43),
+            Map.entry(Broken.CHANGES_BEFORE_AN_ENTRY_OF_THE_OWN_TERM, 231),
+            Map.entry(Broken.WIPED_NODES_COME_BACK_UNDER_THEIR_NAME, 40),
+            Map.entry(Broken.LEASES_WITHOUT_A_MARGIN, 169),
+            Map.entry(Broken.LEASES_KEPT_IN_A_TRANSFER, 188),
+            Map.entry(Broken.CLOCKS_THAT_RUN_TOO_DIFFERENTLY, 174));
 
     enum Broken {
         /** The leader commits entries of earlier terms by counting replicas (Ongaro, figure 3.7). */
