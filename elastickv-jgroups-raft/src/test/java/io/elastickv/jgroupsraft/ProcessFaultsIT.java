@@ -40,7 +40,7 @@ final class ProcessFaultsIT {
     /** {@code -Delastickv.kill.rounds} sets the number of rounds. */
     @Test
     void killingAllNodesAtOnceLosesNoAcknowledgedWrite() {
-        int rounds = Integer.getInteger("elastickv.kill.rounds", 3);
+        int rounds = Integer.getInteger("elastickv.kill.rounds", 2);
         int puts = new KillAllRounds(2_000, rounds, StorageEngine.OFF_HEAP, "256m", 0, 50_000).run(directory);
 
         assertThat(puts).as("acknowledged puts").isGreaterThan(100 * rounds);

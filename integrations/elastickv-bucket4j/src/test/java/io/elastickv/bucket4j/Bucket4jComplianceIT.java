@@ -10,7 +10,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 
-@Tag("soak")
+@Tag("extended")
 class Bucket4jComplianceIT extends AbstractDistributedBucketTest {
     private static LocalCluster cluster;
 

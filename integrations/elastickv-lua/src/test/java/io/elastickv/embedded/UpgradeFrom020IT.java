@@ -16,13 +16,13 @@ final class UpgradeFrom020IT {
     Path directory;
 
     @Test
-    @Tag("ci")
+    @Tag("extended")
     void noCallFailsOnTheDefaultEngine() throws Exception {
         UPGRADE.onTheDefaultEngine(directory);
     }
 
     @Test
-    @Tag("ci")
+    @Tag("extended")
     void noCallFailsOnJGroupsRaft() throws Exception {
         UPGRADE.onJGroupsRaft(directory);
     }

@@ -22,7 +22,7 @@ final class UpgradeFrom030IT {
     }
 
     @Test
-    @Tag("extended")
+    @Tag("ci")
     void noCallFailsOnJGroupsRaft() throws Exception {
         UPGRADE.onJGroupsRaft(directory);
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 
-@Tag("extended")
+@Tag("ci")
 final class SeaweedMeetingPlaceIT extends MeetingPlaceContract {
 
     private static final String BUCKET = "elastickv";

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 
-@Tag("soak")
+@Tag("extended")
 class ShedLockComplianceIT extends AbstractExtensibleLockProviderIntegrationTest {
     private static LocalCluster cluster;
 

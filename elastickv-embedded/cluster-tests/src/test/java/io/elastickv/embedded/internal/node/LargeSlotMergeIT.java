@@ -39,8 +39,6 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Merges shard 1 into shard 0 while one slot of shard 1 exceeds the limits of cluster version 2. */
 @Tag("ci")
@@ -87,9 +85,18 @@ final class LargeSlotMergeIT {
                 .until(() -> node.admin().upgradeStatus(PATIENCE).activeVersion() == version);
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {0, 1})
-    void theSlotServesWritesDuringTheCopyAndSurvivesTheCrashOfALeader(int crashedShard) {
+    @Test
+    void theSlotServesWritesDuringTheCopyAndSurvivesTheCrashOfTheSender() {
+        crashALeaderDuringTheCopy(1);
+    }
+
+    @Test
+    @Tag("extended")
+    void theSlotServesWritesDuringTheCopyAndSurvivesTheCrashOfTheReceiver() {
+        crashALeaderDuringTheCopy(0);
+    }
+
+    private void crashALeaderDuringTheCopy(int crashedShard) {
         try (LocalCluster cluster = twoShards().storage(StorageEngine.OFF_HEAP).startAndAwaitReady();
                 ElastickvNode client = cluster.startClient("client")) {
             KeyValueStore store = client.store().withTimeout(PATIENCE);

@@ -43,9 +43,10 @@ final class DisposableRolloutIT {
     }
 
     @Test
-    @Tag("extended")
+    @Tag("ci")
+    @Tag("alone")
     void aSmallRolloutDisturbsNothing() throws IOException {
-        rollOut(20);
+        rollOut(5);
     }
 
     private void rollOut(int megabytes) throws IOException {

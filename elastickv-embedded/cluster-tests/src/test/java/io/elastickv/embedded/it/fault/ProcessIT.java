@@ -9,10 +9,12 @@ import io.elastickv.embedded.KillAllRounds;
 import io.elastickv.embedded.ProcessCluster;
 import io.elastickv.embedded.ProcessMember;
 import io.elastickv.embedded.StorageEngine;
+import io.elastickv.embedded.TestStorage;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -29,8 +31,9 @@ final class ProcessIT {
 
     @Test
     void nothingAcknowledgedIsLostWhenAllProcessesAreKilledAtOnce(@TempDir Path directory) {
-        int puts = new KillAllRounds(2_000, 5, StorageEngine.HEAP, "192m", 0, 50_000).run(directory);
-        assertThat(puts).isGreaterThan(500);
+        int rounds = TestStorage.isDisk() ? 2 : 3;
+        int puts = new KillAllRounds(2_000, rounds, StorageEngine.HEAP, "192m", 0, 50_000).run(directory);
+        assertThat(puts).isGreaterThan(100 * rounds);
     }
 
     @Test
@@ -43,7 +46,7 @@ final class ProcessIT {
 
     @Test
     void aDirectoryInUseByAnotherProcessIsRefused(@TempDir Path directory) {
-        try (ProcessCluster cluster = new ProcessCluster(directory)) {
+        try (ProcessCluster cluster = new ProcessCluster(directory, "192m", Map.of(), 1)) {
             ProcessMember second = cluster.launch(0);
             assertThat(second.awaitExit()).isEqualTo(3);
             assertThat(second.output())

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Upgrades three processes from release 0.1.0 directly to this version. */
-@Tag("ci")
+@Tag("extended")
 @Timeout(480)
 final class UpgradeFromReleaseIT {
     private static final Duration PATIENCE = ReleaseUpgrade.PATIENCE;
