@@ -130,6 +130,8 @@
         <!-- The profile "checks" turns these checks on. -->
         <spotless.phase>none</spotless.phase>
         <japicmp.phase>none</japicmp.phase>
+        <!-- The static checks of CI skip the shading, because they run no code. -->
+        <shade.skip>false</shade.skip>
         <surefire.version>3.5.6</surefire.version>
         <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
@@ -142,21 +144,26 @@
         <!-- The same packages in the form of the Add-Opens manifest entry, for the executable jars. -->
         <manifest.addOpens>java.base/java.lang.reflect java.base/java.lang</manifest.addOpens>
 
-        <test.jvmFlags>-Xmx1g -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory}</test.jvmFlags>
-        <!-- Integration tests run much code only briefly, so the optimizing compiler would use about as much CPU time
-             as the tests. The unit tests keep that compiler. The code cache keeps its usual size. -->
+        <test.jvmFlags>-Xmx1g ${test.pageFlags} -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory}</test.jvmFlags>
+        <!-- Most tests run much code only briefly, so the optimizing compiler would use about as much CPU time as the
+             tests. The modules with long simulations keep that compiler. The code cache keeps its usual size. -->
         <it.jvmFlags>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</it.jvmFlags>
+        <unit.jvmFlags>${it.jvmFlags}</unit.jvmFlags>
+        <!-- This collector needs the least CPU time. The extended tests, the soak tests and the tests on a newer JDK
+             use the JVM's default. -->
+        <test.collector>-XX:+UseParallelGC</test.collector>
+        <test.pageFlags/>
         <!-- Only the modules that depend on JDK internals repeat their unit tests on a newer JDK. -->
         <newer.jdk.skip>true</newer.jdk.skip>
         <test.groups/>
         <!-- docs/internals/tests.md describes the levels and tags of the tests. -->
         <test.excludedGroups>ci,netns,extended,soak</test.excludedGroups>
         <test.timeoutSeconds>1200</test.timeoutSeconds>
-        <!-- The number of processes that run the unit tests. Each process chooses ports from its own range, and
-             FreePorts has four ranges. -->
+        <!-- The number of processes that run the unit tests. -->
         <test.forks>1</test.forks>
-        <!-- Integration tests can run in parallel, because they mostly wait for timeouts and for other processes. -->
-        <it.forks>2</it.forks>
+        <!-- Maven tests several modules at once. More processes pay off only in a module with many integration tests,
+             because each process needs seconds to warm up. -->
+        <it.forks>1</it.forks>
     </properties>
 
     <dependencyManagement>
@@ -468,15 +475,12 @@
                     <artifactId>maven-surefire-plugin</artifactId>
                     <version>${surefire.version}</version>
                     <configuration>
-                        <argLine>${chronicle.jvmFlags} ${chronicle.jvmFlags.extra} ${test.jvmFlags}</argLine>
+                        <argLine>${chronicle.jvmFlags} ${chronicle.jvmFlags.extra} ${test.jvmFlags} ${test.collector} ${unit.jvmFlags}</argLine>
                         <groups>${test.groups}</groups>
                         <excludedGroups>${test.excludedGroups}</excludedGroups>
                         <forkCount>${test.forks}</forkCount>
                         <reuseForks>true</reuseForks>
                         <runOrder>alphabetical</runOrder>
-                        <systemPropertyVariables>
-                            <test.fork>${surefire.forkNumber}</test.fork>
-                        </systemPropertyVariables>
                         <trimStackTrace>false</trimStackTrace>
                         <forkedProcessTimeoutInSeconds>${test.timeoutSeconds}</forkedProcessTimeoutInSeconds>
                         <forkedProcessExitTimeoutInSeconds>30</forkedProcessExitTimeoutInSeconds>
@@ -487,15 +491,12 @@
                     <artifactId>maven-failsafe-plugin</artifactId>
                     <version>${surefire.version}</version>
                     <configuration>
-                        <argLine>${chronicle.jvmFlags} ${chronicle.jvmFlags.extra} ${test.jvmFlags} ${it.jvmFlags}</argLine>
+                        <argLine>${chronicle.jvmFlags} ${chronicle.jvmFlags.extra} ${test.jvmFlags} ${test.collector} ${it.jvmFlags}</argLine>
                         <groups>${test.groups}</groups>
                         <excludedGroups>${test.excludedGroups}</excludedGroups>
                         <forkCount>${it.forks}</forkCount>
                         <reuseForks>true</reuseForks>
                         <runOrder>alphabetical</runOrder>
-                        <systemPropertyVariables>
-                            <test.fork>${surefire.forkNumber}</test.fork>
-                        </systemPropertyVariables>
                         <trimStackTrace>false</trimStackTrace>
                         <forkedProcessTimeoutInSeconds>${test.timeoutSeconds}</forkedProcessTimeoutInSeconds>
                         <forkedProcessExitTimeoutInSeconds>30</forkedProcessExitTimeoutInSeconds>
@@ -521,6 +522,7 @@
                     <artifactId>maven-shade-plugin</artifactId>
                     <version>3.6.2</version>
                     <configuration>
+                        <skip>${shade.skip}</skip>
                         <createDependencyReducedPom>false</createDependencyReducedPom>
                         <filters>
                             <filter>
@@ -751,6 +753,18 @@
                 </plugins>
             </build>
         </profile>
+        <!-- Huge pages save page faults, which are expensive in a virtual machine. Only Linux has this flag. -->
+        <profile>
+            <id>linux</id>
+            <activation>
+                <os>
+                    <name>linux</name>
+                </os>
+            </activation>
+            <properties>
+                <test.pageFlags>-XX:+UseTransparentHugePages</test.pageFlags>
+            </properties>
+        </profile>
         <!-- Only the warnings of JDK 17 fail the build. A newer javac has additional kinds of warnings. -->
         <profile>
             <id>jdk-18-and-newer</id>
@@ -796,7 +810,7 @@
                                 <configuration>
                                     <skip>${newer.jdk.skip}</skip>
                                     <jvm>${newer.jdk.home}/bin/java</jvm>
-                                    <argLine>${chronicle.jvmFlags} ${chronicle.newerJvmFlags} ${test.jvmFlags}</argLine>
+                                    <argLine>${chronicle.jvmFlags} ${chronicle.newerJvmFlags} ${test.jvmFlags} ${unit.jvmFlags}</argLine>
                                     <reportsDirectory>${project.build.directory}/surefire-reports-newer-jdk</reportsDirectory>
                                     <!-- Simulations are skipped. They run on one thread in virtual time, so a seed
                                          behaves the same on every JDK. -->
@@ -836,6 +850,7 @@
             <id>extended</id>
             <properties>
                 <test.excludedGroups>soak</test.excludedGroups>
+                <test.collector/>
                 <test.timeoutSeconds>3600</test.timeoutSeconds>
             </properties>
         </profile>
@@ -847,6 +862,7 @@
                 <test.groups>soak</test.groups>
                 <test.excludedGroups/>
                 <it.jvmFlags/>
+                <test.collector/>
                 <test.timeoutSeconds>14400</test.timeoutSeconds>
             </properties>
         </profile>

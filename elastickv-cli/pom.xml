@@ -16,6 +16,7 @@
 
     <properties>
         <module.name>io.elastickv.cli</module.name>
+        <it.forks>2</it.forks>
     </properties>
 
     <dependencies>

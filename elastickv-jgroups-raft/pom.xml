@@ -161,45 +161,11 @@
                         <include>io/elastickv/embedded/it/fault/ProcessPauseIT.java</include>
                         <include>io/elastickv/embedded/it/fault/ReplicationSafetyIT.java</include>
                         <include>io/elastickv/embedded/it/fault/SnapshotMemoryIT.java</include>
-                        <include>io/elastickv/embedded/it/lock/CoordinationIT.java</include>
-                        <include>io/elastickv/embedded/it/lock/SessionsIT.java</include>
-                        <include>io/elastickv/embedded/it/node/AnyPortIT.java</include>
-                        <include>io/elastickv/embedded/it/node/BackupIT.java</include>
-                        <include>io/elastickv/embedded/it/node/DirectoryIT.java</include>
-                        <include>io/elastickv/embedded/it/node/DirectoryOwnerIT.java</include>
-                        <include>io/elastickv/embedded/it/node/NodeStatisticsIT.java</include>
-                        <include>io/elastickv/embedded/it/queue/QueueJobsIT.java</include>
-                        <include>io/elastickv/embedded/it/store/HiddenEntriesIT.java</include>
-                        <include>io/elastickv/embedded/it/store/InventoryIT.java</include>
-                        <include>io/elastickv/embedded/it/store/JdkContractsIT.java</include>
-                        <include>io/elastickv/embedded/it/store/MapsIT.java</include>
                         <include>io/elastickv/embedded/it/store/OffHeapRangesIT.java</include>
                         <include>io/elastickv/embedded/it/store/OffHeapStoreIT.java</include>
-                        <include>io/elastickv/embedded/it/transaction/ExecutorIT.java</include>
-                        <include>io/elastickv/embedded/it/transaction/FunctionsIT.java</include>
-                        <include>io/elastickv/embedded/it/transaction/TransactionsIT.java</include>
-                        <include>io/elastickv/embedded/it/transaction/WaitQueuesIT.java</include>
-                        <include>io/elastickv/embedded/it/watch/WatchIT.java</include>
                     </includes>
                 </configuration>
                 <executions>
-                    <execution>
-                        <id>default</id>
-                        <configuration>
-                            <excludedGroups>${test.excludedGroups},alone</excludedGroups>
-                        </configuration>
-                    </execution>
-                    <execution>
-                        <id>alone</id>
-                        <goals>
-                            <goal>integration-test</goal>
-                            <goal>verify</goal>
-                        </goals>
-                        <configuration>
-                            <groups>alone</groups>
-                            <forkCount>1</forkCount>
-                        </configuration>
-                    </execution>
                     <execution>
                         <id>disk</id>
                         <goals>
@@ -223,7 +189,7 @@
     </build>
 
     <profiles>
-        <!-- Adds the shared tests that do not fit into the time limit of CI. -->
+        <!-- Adds the shared tests that CI does not repeat. They run even if test.groups selects other tags. -->
         <profile>
             <id>extended</id>
             <build>
@@ -231,30 +197,70 @@
                     <plugin>
                         <groupId>org.apache.maven.plugins</groupId>
                         <artifactId>maven-failsafe-plugin</artifactId>
-                        <configuration>
-                            <includes combine.children="append">
-                                <include>io/elastickv/embedded/it/fault/ServicesChaosIT.java</include>
-                                <include>io/elastickv/embedded/it/fault/SnapshotSafetyIT.java</include>
-                                <include>io/elastickv/embedded/it/lock/LockOutageIT.java</include>
-                                <include>io/elastickv/embedded/it/node/CheckpointIT.java</include>
-                                <include>io/elastickv/embedded/it/node/DiskSpaceIT.java</include>
-                                <include>io/elastickv/embedded/it/queue/QueueIT.java</include>
-                                <include>io/elastickv/embedded/it/queue/TopicsOnClusterIT.java</include>
-                                <include>io/elastickv/embedded/it/store/BackpressureIT.java</include>
-                                <include>io/elastickv/embedded/it/store/CallbackExecutorIT.java</include>
-                                <include>io/elastickv/embedded/it/store/EvictionOrderIT.java</include>
-                                <include>io/elastickv/embedded/it/store/HeapRangesIT.java</include>
-                                <include>io/elastickv/embedded/it/store/HeapStoreIT.java</include>
-                                <include>io/elastickv/embedded/it/transaction/CommitProtocolIT.java</include>
-                                <include>io/elastickv/embedded/it/transaction/ConcurrentSnapshotsIT.java</include>
-                                <include>io/elastickv/embedded/it/transaction/ExecutorLimitsIT.java</include>
-                                <include>io/elastickv/embedded/it/transaction/TransactionReadsIT.java</include>
-                                <include>io/elastickv/embedded/it/watch/WatchHistoryIT.java</include>
-                                <include>io/elastickv/embedded/it/watch/WatchListenerIT.java</include>
-                                <include>io/elastickv/embedded/it/watch/WatchPreviousValuesIT.java</include>
-                                <include>io/elastickv/embedded/it/watch/WatchStartIT.java</include>
-                            </includes>
-                        </configuration>
+                        <executions>
+                            <execution>
+                                <id>extended</id>
+                                <goals>
+                                    <goal>integration-test</goal>
+                                    <goal>verify</goal>
+                                </goals>
+                                <configuration>
+                                    <groups combine.self="override"/>
+                                    <includes combine.self="override">
+                                        <include>io/elastickv/embedded/it/fault/SnapshotSafetyIT.java</include>
+                                        <include>io/elastickv/embedded/it/lock/CoordinationIT.java</include>
+                                        <include>io/elastickv/embedded/it/lock/LockOutageIT.java</include>
+                                        <include>io/elastickv/embedded/it/lock/SessionsIT.java</include>
+                                        <include>io/elastickv/embedded/it/node/AnyPortIT.java</include>
+                                        <include>io/elastickv/embedded/it/node/BackupIT.java</include>
+                                        <include>io/elastickv/embedded/it/node/CheckpointIT.java</include>
+                                        <include>io/elastickv/embedded/it/node/DirectoryIT.java</include>
+                                        <include>io/elastickv/embedded/it/node/DirectoryOwnerIT.java</include>
+                                        <include>io/elastickv/embedded/it/node/DiskSpaceIT.java</include>
+                                        <include>io/elastickv/embedded/it/node/NodeStatisticsIT.java</include>
+                                        <include>io/elastickv/embedded/it/queue/QueueIT.java</include>
+                                        <include>io/elastickv/embedded/it/queue/QueueJobsIT.java</include>
+                                        <include>io/elastickv/embedded/it/queue/TopicsOnClusterIT.java</include>
+                                        <include>io/elastickv/embedded/it/store/BackpressureIT.java</include>
+                                        <include>io/elastickv/embedded/it/store/CallbackExecutorIT.java</include>
+                                        <include>io/elastickv/embedded/it/store/EvictionOrderIT.java</include>
+                                        <include>io/elastickv/embedded/it/store/HeapRangesIT.java</include>
+                                        <include>io/elastickv/embedded/it/store/HeapStoreIT.java</include>
+                                        <include>io/elastickv/embedded/it/store/HiddenEntriesIT.java</include>
+                                        <include>io/elastickv/embedded/it/store/InventoryIT.java</include>
+                                        <include>io/elastickv/embedded/it/store/JdkContractsIT.java</include>
+                                        <include>io/elastickv/embedded/it/store/MapsIT.java</include>
+                                        <include>io/elastickv/embedded/it/transaction/CommitProtocolIT.java</include>
+                                        <include>io/elastickv/embedded/it/transaction/ConcurrentSnapshotsIT.java</include>
+                                        <include>io/elastickv/embedded/it/transaction/ExecutorIT.java</include>
+                                        <include>io/elastickv/embedded/it/transaction/ExecutorLimitsIT.java</include>
+                                        <include>io/elastickv/embedded/it/transaction/FunctionsIT.java</include>
+                                        <include>io/elastickv/embedded/it/transaction/TransactionReadsIT.java</include>
+                                        <include>io/elastickv/embedded/it/transaction/TransactionsIT.java</include>
+                                        <include>io/elastickv/embedded/it/watch/WatchHistoryIT.java</include>
+                                        <include>io/elastickv/embedded/it/watch/WatchIT.java</include>
+                                        <include>io/elastickv/embedded/it/watch/WatchListenerIT.java</include>
+                                        <include>io/elastickv/embedded/it/watch/WatchPreviousValuesIT.java</include>
+                                        <include>io/elastickv/embedded/it/watch/WatchStartIT.java</include>
+                                    </includes>
+                                </configuration>
+                            </execution>
+                            <execution>
+                                <id>extended-alone</id>
+                                <goals>
+                                    <goal>integration-test</goal>
+                                    <goal>verify</goal>
+                                </goals>
+                                <configuration>
+                                    <groups combine.self="override"/>
+                                    <forkCount>1</forkCount>
+                                    <includes combine.self="override">
+                                        <include>io/elastickv/embedded/it/fault/ServicesChaosIT.java</include>
+                                        <include>io/elastickv/embedded/it/transaction/WaitQueuesIT.java</include>
+                                    </includes>
+                                </configuration>
+                            </execution>
+                        </executions>
                     </plugin>
                 </plugins>
             </build>

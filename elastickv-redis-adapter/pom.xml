@@ -16,6 +16,7 @@
 
     <properties>
         <module.name>io.elastickv.redis</module.name>
+        <it.forks>3</it.forks>
     </properties>
 
     <dependencies>

@@ -83,18 +83,41 @@
                         <include>io/elastickv/rocksdb/**/*IT.java</include>
                         <include>io/elastickv/embedded/internal/node/MergeIT.java</include>
                         <include>io/elastickv/embedded/internal/node/SplitCrashIT.java</include>
-                        <include>io/elastickv/embedded/it/store/OffHeapStoreIT.java</include>
-                        <include>io/elastickv/embedded/it/store/OffHeapRangesIT.java</include>
-                        <include>io/elastickv/embedded/it/transaction/FunctionsIT.java</include>
+                        <include>io/elastickv/embedded/it/fault/LinearizabilityIT.java</include>
+                        <include>io/elastickv/embedded/it/fault/ProcessIT.java</include>
+                        <include>io/elastickv/embedded/it/node/BackupIT.java</include>
                         <include>io/elastickv/embedded/it/queue/QueueIT.java</include>
+                        <include>io/elastickv/embedded/it/store/OffHeapRangesIT.java</include>
+                        <include>io/elastickv/embedded/it/store/OffHeapStoreIT.java</include>
+                        <include>io/elastickv/embedded/it/transaction/FunctionsIT.java</include>
+                        <include>io/elastickv/embedded/it/transaction/TransactionsIT.java</include>
                     </includes>
                 </configuration>
+                <executions>
+                    <execution>
+                        <id>default</id>
+                        <configuration>
+                            <excludedGroups>${test.excludedGroups},alone</excludedGroups>
+                        </configuration>
+                    </execution>
+                    <execution>
+                        <id>alone</id>
+                        <goals>
+                            <goal>integration-test</goal>
+                            <goal>verify</goal>
+                        </goals>
+                        <configuration>
+                            <excludedGroups>${test.excludedGroups},!alone</excludedGroups>
+                            <forkCount>1</forkCount>
+                        </configuration>
+                    </execution>
+                </executions>
             </plugin>
         </plugins>
     </build>
 
     <profiles>
-        <!-- Adds the shared tests that do not fit into the time limit of CI. -->
+        <!-- Adds the shared tests that CI does not repeat. They run even if test.groups selects other tags. -->
         <profile>
             <id>extended</id>
             <build>
@@ -102,30 +125,36 @@
                     <plugin>
                         <groupId>org.apache.maven.plugins</groupId>
                         <artifactId>maven-failsafe-plugin</artifactId>
-                        <configuration>
-                            <includes combine.children="append">
-                                <include>io/elastickv/embedded/internal/node/SplitIT.java</include>
-                                <include>io/elastickv/embedded/it/fault/AllLostPowerIT.java</include>
-                                <include>io/elastickv/embedded/it/fault/FaultsIT.java</include>
-                                <include>io/elastickv/embedded/it/fault/LinearizabilityIT.java</include>
-                                <include>io/elastickv/embedded/it/fault/ProcessIT.java</include>
-                                <include>io/elastickv/embedded/it/fault/SnapshotSafetyIT.java</include>
-                                <include>io/elastickv/embedded/it/lock/CoordinationIT.java</include>
-                                <include>io/elastickv/embedded/it/node/BackupIT.java</include>
-                                <include>io/elastickv/embedded/it/node/CheckpointIT.java</include>
-                                <include>io/elastickv/embedded/it/node/DiskSpaceIT.java</include>
-                                <include>io/elastickv/embedded/it/placement/CatchUpIT.java</include>
-                                <include>io/elastickv/embedded/it/placement/ElasticityIT.java</include>
-                                <include>io/elastickv/embedded/it/queue/QueueJobsIT.java</include>
-                                <include>io/elastickv/embedded/it/store/HiddenEntriesIT.java</include>
-                                <include>io/elastickv/embedded/it/store/InventoryIT.java</include>
-                                <include>io/elastickv/embedded/it/store/MapsIT.java</include>
-                                <include>io/elastickv/embedded/it/store/SetsIT.java</include>
-                                <include>io/elastickv/embedded/it/transaction/TransactionReadsIT.java</include>
-                                <include>io/elastickv/embedded/it/transaction/TransactionsIT.java</include>
-                                <include>io/elastickv/embedded/it/watch/WatchIT.java</include>
-                            </includes>
-                        </configuration>
+                        <executions>
+                            <execution>
+                                <id>extended</id>
+                                <goals>
+                                    <goal>integration-test</goal>
+                                    <goal>verify</goal>
+                                </goals>
+                                <configuration>
+                                    <groups combine.self="override"/>
+                                    <includes combine.self="override">
+                                        <include>io/elastickv/embedded/internal/node/SplitIT.java</include>
+                                        <include>io/elastickv/embedded/it/fault/AllLostPowerIT.java</include>
+                                        <include>io/elastickv/embedded/it/fault/FaultsIT.java</include>
+                                        <include>io/elastickv/embedded/it/fault/SnapshotSafetyIT.java</include>
+                                        <include>io/elastickv/embedded/it/lock/CoordinationIT.java</include>
+                                        <include>io/elastickv/embedded/it/node/CheckpointIT.java</include>
+                                        <include>io/elastickv/embedded/it/node/DiskSpaceIT.java</include>
+                                        <include>io/elastickv/embedded/it/placement/CatchUpIT.java</include>
+                                        <include>io/elastickv/embedded/it/placement/ElasticityIT.java</include>
+                                        <include>io/elastickv/embedded/it/queue/QueueJobsIT.java</include>
+                                        <include>io/elastickv/embedded/it/store/HiddenEntriesIT.java</include>
+                                        <include>io/elastickv/embedded/it/store/InventoryIT.java</include>
+                                        <include>io/elastickv/embedded/it/store/MapsIT.java</include>
+                                        <include>io/elastickv/embedded/it/store/SetsIT.java</include>
+                                        <include>io/elastickv/embedded/it/transaction/TransactionReadsIT.java</include>
+                                        <include>io/elastickv/embedded/it/watch/WatchIT.java</include>
+                                    </includes>
+                                </configuration>
+                            </execution>
+                        </executions>
                     </plugin>
                 </plugins>
             </build>

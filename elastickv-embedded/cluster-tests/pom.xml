@@ -18,7 +18,7 @@
     <properties>
         <!-- Most of these tests wait for half of their time. -->
         <test.forks>2</test.forks>
-        <it.forks>3</it.forks>
+        <it.forks>4</it.forks>
     </properties>
 
     <dependencies>
@@ -127,7 +127,7 @@
                             <goal>verify</goal>
                         </goals>
                         <configuration>
-                            <groups>alone</groups>
+                            <excludedGroups>${test.excludedGroups},!alone</excludedGroups>
                             <forkCount>1</forkCount>
                         </configuration>
                     </execution>

@@ -17,6 +17,7 @@
 
     <properties>
         <test.forks>2</test.forks>
+        <unit.jvmFlags/>
     </properties>
 
     <dependencies>

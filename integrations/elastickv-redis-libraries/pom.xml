@@ -20,8 +20,6 @@
         <maven.install.skip>true</maven.install.skip>
         <maven.javadoc.skip>true</maven.javadoc.skip>
         <module.name>io.elastickv.libraries</module.name>
-        <!-- One process runs all tests, so that the tests can share one cluster. -->
-        <it.forks>1</it.forks>
         <!-- Redisson 3 is the last major version that uses Netty 4.1. -->
         <redisson.version>3.52.0</redisson.version>
     </properties>

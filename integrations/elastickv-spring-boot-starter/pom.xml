@@ -16,6 +16,7 @@
     <description>Starts and stops an Elastickv node with a Spring Boot 3 or 4 application.</description>
     <properties>
         <module.name>io.elastickv.spring</module.name>
+        <it.forks>2</it.forks>
     </properties>
     <dependencyManagement>
         <dependencies>

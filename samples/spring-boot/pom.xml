@@ -23,6 +23,7 @@
         <!-- Spring 7 needs newer versions of these libraries than the parent POM chooses. -->
         <junit.version>6.1.3</junit.version>
         <shedlock.version>7.2.1</shedlock.version>
+        <it.forks>2</it.forks>
     </properties>
     <dependencies>
         <dependency>

@@ -1,0 +1,87 @@
+# Sourced by .ci/run. Installs the programs that the tests need, and finds out what the machine can do.
+
+# The arguments are the parts that will run.
+install_missing_tools() {
+    local packages=()
+    command -v redis-cli >/dev/null && command -v redis-benchmark >/dev/null || packages+=(redis-tools)
+    command -v redis-server >/dev/null || packages+=(redis-server)
+    command -v openssl >/dev/null || packages+=(openssl)
+    command -v ip >/dev/null || packages+=(iproute2)
+    command -v prlimit >/dev/null || packages+=(util-linux)
+    command -v iptables >/dev/null || packages+=(iptables)
+    command -v chromium >/dev/null || command -v google-chrome >/dev/null || packages+=(chromium fonts-dejavu-core)
+    command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || packages+=(postgresql)
+    if [[ $* == *extended* ]]; then
+        # The core packages have the programs, but start no service.
+        command -v mariadb-install-db >/dev/null || packages+=(mariadb-server-core)
+        command -v my_print_defaults >/dev/null || packages+=(mariadb-client-core)
+    fi
+    if ((${#packages[@]} == 0)); then
+        return
+    fi
+    local sudo=()
+    ((EUID == 0)) || sudo=(sudo)
+    say "installing ${packages[*]}"
+    # Chromium needs many downloads, and a new machine may still be running its own package updates.
+    local apt=(apt-get -q -o Acquire::Retries=5 -o DPkg::Lock::Timeout=300)
+    "${sudo[@]}" "${apt[@]}" update
+    "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive "${apt[@]}" install -y --no-install-recommends "${packages[@]}"
+}
+
+# Puts SeaweedFS, the S3 server of the tests, on the PATH. Debian has no package for it, so it comes from conda-forge.
+install_seaweedfs() {
+    command -v weed >/dev/null && return
+    local version=4.18
+    local prefix=${XDG_CACHE_HOME:-$HOME/.cache}/elastickv/seaweedfs-$version
+    if [[ ! -x $prefix/bin/weed ]]; then
+        if ! command -v micromamba >/dev/null; then
+            say "the tests need SeaweedFS $version or newer: put weed or micromamba on the PATH" >&2
+            exit 1
+        fi
+        say "installing SeaweedFS $version in $prefix"
+        micromamba create -q -y -p "$prefix" --override-channels -c conda-forge "seaweedfs=$version"
+    fi
+    PATH=$PATH:$prefix/bin
+}
+
+# Prints the major version of the JDK in directory $1, or nothing if the directory contains no JDK.
+jdk_major() {
+    [[ -x $1/bin/java && -f $1/release ]] || return 0
+    sed -n 's/^JAVA_VERSION="\([0-9]*\).*/\1/p' "$1/release"
+}
+
+# Prints the home of the newest JDK whose version is at least 23, which the test flags require. Prints nothing if there
+# is no such JDK.
+find_newer_jdk() {
+    local best='' best_major=22 home major
+    for home in "${JAVA_HOME_25_X64:-}" /usr/lib/jvm/*; do
+        major=$(jdk_major "$home")
+        if [[ -n $major ]] && ((major > best_major)); then
+            best=$home
+            best_major=$major
+        fi
+    done
+    echo "$best"
+}
+
+# Prints a comma-separated list of JDK homes, with one JDK for each installed major version from 17 on, except version
+# $1.
+find_other_jdks() {
+    local home major
+    for home in "${JAVA_HOME_21_X64:-}" "${JAVA_HOME_25_X64:-}" /usr/lib/jvm/*; do
+        major=$(jdk_major "$home")
+        if [[ -n $major ]] && ((major >= 17 && major != $1)); then
+            echo "$major $home"
+        fi
+    done | sort -un | cut -d' ' -f2- | paste -sd,
+}
+
+# Succeeds if this process can create network namespaces and filter packets in them. Some sandboxes forbid this even for
+# root.
+namespaces_work() {
+    local name=ekv-probe-$$ ok=1
+    ip netns add "$name" 2>/dev/null || return 1
+    ip netns exec "$name" iptables -A INPUT -s 192.0.2.1 -j DROP -w 2>/dev/null || ok=0
+    ip netns del "$name"
+    ((ok))
+}
