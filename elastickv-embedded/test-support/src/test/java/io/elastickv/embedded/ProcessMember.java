@@ -15,6 +15,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -70,6 +71,16 @@ public final class ProcessMember {
      */
     public ProcessMember(
             String name, List<String> prefix, String heap, Map<String, String> settings, HistoryLines history) {
+        this(name, prefix, heap, settings, history, classOptions(settings.get("patch")));
+    }
+
+    ProcessMember(
+            String name,
+            List<String> prefix,
+            String heap,
+            Map<String, String> settings,
+            HistoryLines history,
+            List<String> classOptions) {
         this.name = name;
         this.history = history;
         List<String> command = new ArrayList<>(prefix);
@@ -84,13 +95,7 @@ public final class ProcessMember {
                 command.add(argument);
             }
         }
-        if (!settings.containsKey("patch")) {
-            // Shortens the start. The tests within one JVM verify the same classes.
-            command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
-        }
-        command.add("-cp");
-        command.add(
-                settings.containsKey("patch") ? settings.get("patch") + File.pathSeparator + CLASS_PATH : CLASS_PATH);
+        command.addAll(classOptions);
         command.add(ProcessNode.class.getName());
         command.add("name=" + name);
         settings.forEach((key, value) -> command.add(key + "=" + value));
@@ -103,6 +108,12 @@ public final class ProcessMember {
         this.reader = new Thread(() -> listen(settings.get("log")), "output-of-" + name);
         reader.setDaemon(true);
         reader.start();
+    }
+
+    private static List<String> classOptions(@Nullable String patch) {
+        // A patched process cannot use the archive. Preparing it now avoids a pause in the middle of an upgrade.
+        List<String> shared = SharedClasses.options();
+        return patch == null ? shared : List.of("-cp", patch + File.pathSeparator + CLASS_PATH);
     }
 
     /** Compiles modified library sources for use with the {@code patch} setting. */
@@ -262,7 +273,14 @@ public final class ProcessMember {
 
     /** Waits until the process exits on its own, and returns the exit code. */
     public int awaitExit() {
-        int code = process.onExit().orTimeout(60, TimeUnit.SECONDS).join().exitValue();
+        return awaitExit(Duration.ofMinutes(1));
+    }
+
+    int awaitExit(Duration timeout) {
+        int code = process.onExit()
+                .orTimeout(timeout.toSeconds(), TimeUnit.SECONDS)
+                .join()
+                .exitValue();
         awaitReader();
         return code;
     }
@@ -306,8 +324,13 @@ public final class ProcessMember {
 
     /** Stops the process gracefully and waits until it has exited. */
     public void stop() throws IOException {
-        process.getOutputStream().close();
+        closeInput();
         awaitEnd();
+    }
+
+    /** Begins a graceful stop. */
+    void closeInput() throws IOException {
+        process.getOutputStream().close();
     }
 
     /** Sends SIGTERM and returns without waiting. */
