@@ -146,7 +146,8 @@
 
         <test.jvmFlags>-Xmx1g ${test.pageFlags} -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory}</test.jvmFlags>
         <!-- Most tests run much code only briefly, so the optimizing compiler would use about as much CPU time as the
-             tests. The modules with long simulations keep that compiler. The code cache keeps its usual size. -->
+             tests. The extended unit tests and the soak tests keep that compiler.
+             The code cache keeps its usual size. -->
         <it.jvmFlags>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</it.jvmFlags>
         <unit.jvmFlags>${it.jvmFlags}</unit.jvmFlags>
         <!-- This collector needs the least CPU time. The extended tests, the soak tests and the tests on a newer JDK
@@ -155,6 +156,7 @@
         <test.pageFlags/>
         <!-- Only the modules that depend on JDK internals repeat their unit tests on a newer JDK. -->
         <newer.jdk.skip>true</newer.jdk.skip>
+        <test.allSeeds>false</test.allSeeds>
         <test.groups/>
         <!-- docs/internals/tests.md describes the levels and tags of the tests. -->
         <test.excludedGroups>ci,netns,extended,soak</test.excludedGroups>
@@ -481,6 +483,9 @@
                         <forkCount>${test.forks}</forkCount>
                         <reuseForks>true</reuseForks>
                         <runOrder>alphabetical</runOrder>
+                        <systemPropertyVariables>
+                            <test.allSeeds>${test.allSeeds}</test.allSeeds>
+                        </systemPropertyVariables>
                         <trimStackTrace>false</trimStackTrace>
                         <forkedProcessTimeoutInSeconds>${test.timeoutSeconds}</forkedProcessTimeoutInSeconds>
                         <forkedProcessExitTimeoutInSeconds>30</forkedProcessExitTimeoutInSeconds>
@@ -739,15 +744,6 @@
                                     </compilerArgs>
                                 </configuration>
                             </execution>
-                            <execution>
-                                <id>default-testCompile</id>
-                                <configuration>
-                                    <compilerArgs combine.children="append">
-                                        <!-- Tests are in @NullMarked packages, but pass null on purpose. -->
-                                        <arg>-Xplugin:ErrorProne -XepCompilingTestOnlyCode -Xep:NullAway:OFF ${errorprone.flags}</arg>
-                                    </compilerArgs>
-                                </configuration>
-                            </execution>
                         </executions>
                     </plugin>
                 </plugins>
@@ -851,6 +847,8 @@
             <properties>
                 <test.excludedGroups>soak</test.excludedGroups>
                 <test.collector/>
+                <test.allSeeds>true</test.allSeeds>
+                <unit.jvmFlags/>
                 <test.timeoutSeconds>3600</test.timeoutSeconds>
             </properties>
         </profile>

@@ -20,6 +20,7 @@
         <module.name>io.elastickv.jgroupsraft</module.name>
         <!-- Most tests of this module wait for half of their time. -->
         <it.forks>3</it.forks>
+        <test.forks>2</test.forks>
     </properties>
 
     <dependencies>

@@ -17,6 +17,9 @@
     <properties>
         <module.name>io.elastickv.redis</module.name>
         <it.forks>3</it.forks>
+        <test.forks>2</test.forks>
+        <!-- The limits on buffered replies follow the maximum heap size, which the parallel collector reduces. -->
+        <test.collector/>
     </properties>
 
     <dependencies>

@@ -17,6 +17,7 @@
     <properties>
         <module.name>io.elastickv.rocksdb</module.name>
         <it.forks>3</it.forks>
+        <test.forks>2</test.forks>
     </properties>
 
     <dependencies>

@@ -17,7 +17,6 @@
 
     <properties>
         <test.forks>2</test.forks>
-        <unit.jvmFlags/>
     </properties>
 
     <dependencies>

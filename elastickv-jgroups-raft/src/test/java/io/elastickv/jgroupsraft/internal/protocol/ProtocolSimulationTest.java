@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.elastickv.embedded.SeedCount;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -48,9 +49,10 @@ final class ProtocolSimulationTest {
     }
 
     @Test
+    @Tag(SeedCount.TAG)
     void theProtocolIsSafeUnderFaultsAndRecoversAfterThem() {
         long first = Long.getLong("simulation.firstSeed", 0);
-        int seeds = Integer.getInteger("simulation.seeds", DEFAULT_SEEDS);
+        int seeds = SeedCount.of("simulation.seeds", DEFAULT_SEEDS);
         Map<String, Integer> counts = new TreeMap<>();
         List<AssertionError> failures = new ArrayList<>();
         for (long seed = first; seed < first + seeds && failures.size() < 10; seed++) {

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -32,10 +33,16 @@ final class LinearizabilityIT {
 
     private static final int SHARDS = 3;
 
+    @Test
+    void operationsThroughAnyNodeAreLinearizableUnderFaults() {
+        check(System.nanoTime(), LocalCluster.builder());
+    }
+
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 0})
-    void operationsThroughAnyNodeAreLinearizableUnderFaults(long given) {
-        check(given == 0 ? System.nanoTime() : given, LocalCluster.builder());
+    @ValueSource(longs = {1, 2})
+    @Tag("once")
+    void operationsAreLinearizableWithFixedSeeds(long seed) {
+        check(seed, LocalCluster.builder());
     }
 
     @ParameterizedTest

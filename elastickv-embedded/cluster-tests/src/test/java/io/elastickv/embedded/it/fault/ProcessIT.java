@@ -45,6 +45,7 @@ final class ProcessIT {
     }
 
     @Test
+    @Tag("once")
     void aDirectoryInUseByAnotherProcessIsRefused(@TempDir Path directory) {
         try (ProcessCluster cluster = new ProcessCluster(directory, "192m", Map.of(), 1)) {
             ProcessMember second = cluster.launch(0);

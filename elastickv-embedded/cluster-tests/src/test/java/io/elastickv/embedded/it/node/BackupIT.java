@@ -216,6 +216,7 @@ class BackupIT {
     private record Taken(Path file, long[] before, long[] otherBefore) {}
 
     @Test
+    @Tag("once")
     void noBackupHasAWriteWithoutThoseItFollowed() throws Exception {
         List<Taken> taken = new ArrayList<>();
         List<Bytes> keys;
@@ -250,6 +251,7 @@ class BackupIT {
     }
 
     @Test
+    @Tag("once")
     void aLeaderThatDiesCostsAnAttemptAtMost() throws Exception {
         try (LocalCluster cluster = LocalCluster.builder().shards(SHARDS).startAndAwaitReady()) {
             byte[] value = new byte[2_000];
@@ -327,6 +329,7 @@ class BackupIT {
     }
 
     @Test
+    @Tag("once")
     void anImportGoesOnWhenALeaderDies() throws Exception {
         Path file = directory.resolve("much");
         try (LocalCluster cluster = LocalCluster.builder().shards(SHARDS).startAndAwaitReady()) {

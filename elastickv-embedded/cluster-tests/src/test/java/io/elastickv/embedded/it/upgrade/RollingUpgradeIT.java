@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * In the next version, JGroups also reports a different minor version.
  */
 @Timeout(300)
-@Tag("ci")
+@Tag("extended")
 final class RollingUpgradeIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Path PATCH =

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.SeedCount;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -20,13 +21,14 @@ class ElasticSimulationTest {
     private static final long FIRST = Long.getLong("sim.first", 1);
 
     @Test
+    @Tag(SeedCount.TAG)
     void theClusterIsSafeAndLiveWhileShardsSplitMergeAndMove() throws InterruptedException {
         Long only = Long.getLong("sim.seed");
         if (only != null) {
             Seeds.replay(scenario(only));
             return;
         }
-        check("elastic", Seeds.run(FIRST, Long.getLong("sim.elastic.seeds", 60), 1, true));
+        check("elastic", Seeds.run(FIRST, SeedCount.of("sim.elastic.seeds", 60), 1, true));
     }
 
     /** Starts at the seed {@code -Dsim.first}. By default, the soak run uses different seeds than the regular run. */

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
+import io.elastickv.embedded.SeedCount;
 import java.util.EnumSet;
 import java.util.Properties;
 import org.junit.jupiter.api.Tag;
@@ -21,13 +22,14 @@ import org.junit.jupiter.api.Test;
 class ServicesSimulationTest {
 
     @Test
+    @Tag(SeedCount.TAG)
     void theServicesAreSafeAndLiveUnderFaults() throws InterruptedException {
         Long only = Long.getLong("sim.seed");
         if (only != null) {
             Seeds.replay(scenario(only));
             return;
         }
-        run(Long.getLong("sim.first", 1), Long.getLong("sim.services.seeds", 200), 1);
+        run(Long.getLong("sim.first", 1), SeedCount.of("sim.services.seeds", 200), 1);
     }
 
     /** Starts at the seed {@code -Dsim.first}. By default, the soak run uses different seeds than the regular run. */

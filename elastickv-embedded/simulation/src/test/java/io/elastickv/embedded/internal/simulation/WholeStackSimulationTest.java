@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.SeedCount;
 import java.util.Arrays;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,13 +26,14 @@ class WholeStackSimulationTest {
     private static final long FIRST = Long.getLong("sim.first", 1);
 
     @Test
+    @Tag(SeedCount.TAG)
     void theStackIsSafeAndLiveUnderFaults() throws InterruptedException {
         Long only = Long.getLong("sim.seed");
         if (only != null) {
             Seeds.replay(new Scenario(only));
             return;
         }
-        check("whole stack", Seeds.run(FIRST, Long.getLong("sim.stack.seeds", 1_000), 1, false));
+        check("whole stack", Seeds.run(FIRST, SeedCount.of("sim.stack.seeds", 1_000), 1, false));
     }
 
     /** Starts at the seed {@code -Dsim.first}. By default, the soak run uses different seeds than the regular run. */

@@ -6,6 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.elastickv.embedded.SeedCount;
 import io.elastickv.embedded.internal.node.disposable.MeetingSimulation.Bug;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,10 +46,11 @@ class MeetingSimulationTest {
     }
 
     @Test
+    @Tag(SeedCount.TAG)
     void theInvariantsHoldAndTheClusterSettles() {
         Long only = Long.getLong("sim.seed");
         long first = only != null ? only : Long.getLong("sim.first", 0);
-        long seeds = only != null ? 1 : Long.getLong("sim.meeting.seeds", 200);
+        long seeds = only != null ? 1 : SeedCount.of("sim.meeting.seeds", 200);
 
         List<String> violations = LongStream.range(first, first + seeds)
                 .parallel()

@@ -94,7 +94,10 @@ class CodecTest {
             assertThat(decoded.sequence()).isEqualTo(300);
             assertThat(decoded.ackedBelow()).isEqualTo(290);
             assertThat(decoded.timeMillis()).isEqualTo(-7);
-            assertThat(decoded.command()).usingRecursiveComparison().isEqualTo(command);
+            assertThat(decoded.command())
+                    .usingRecursiveComparison()
+                    .withEqualsForType(Arrays::equals, byte[].class)
+                    .isEqualTo(command);
             assertThat(CommandCodec.encode(decoded)).isEqualTo(encoded);
             Envelope foreign = new Envelope(1L << 40, 1_700_000_000_000L, 300, 290, 0, command);
             byte[] withTime = CommandCodec.encode(foreign);
@@ -103,21 +106,27 @@ class CodecTest {
             assertThat(decoded.openedMillis()).isEqualTo(1_700_000_000_000L);
             assertThat(decoded.sequence()).isEqualTo(300);
             assertThat(decoded.timeMillis()).isEqualTo(9);
-            assertThat(decoded.command()).usingRecursiveComparison().isEqualTo(command);
+            assertThat(decoded.command())
+                    .usingRecursiveComparison()
+                    .withEqualsForType(Arrays::equals, byte[].class)
+                    .isEqualTo(command);
         }
         for (CommandResult result : Samples.results()) {
             assertThat(ResultCodec.decode(ResultCodec.encode(result)))
                     .usingRecursiveComparison()
+                    .withEqualsForType(Arrays::equals, byte[].class)
                     .isEqualTo(result);
         }
         for (Query query : Samples.queries()) {
             assertThat(QueryCodec.decode(QueryCodec.encode(query)))
                     .usingRecursiveComparison()
+                    .withEqualsForType(Arrays::equals, byte[].class)
                     .isEqualTo(query);
         }
         for (QueryResult result : Samples.queryResults()) {
             assertThat(QueryCodec.decodeResult(QueryCodec.encode(result)))
                     .usingRecursiveComparison()
+                    .withEqualsForType(Arrays::equals, byte[].class)
                     .isEqualTo(result);
         }
     }

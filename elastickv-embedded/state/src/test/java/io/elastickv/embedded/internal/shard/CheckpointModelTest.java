@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.shard;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.SeedCount;
 import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
@@ -80,8 +81,9 @@ class CheckpointModelTest {
 
     @ParameterizedTest
     @EnumSource(StorageKind.class)
+    @Tag(SeedCount.TAG)
     void isTheStateAtItsIndexHoweverTheStepsInterleave(StorageKind engine) throws Exception {
-        int seeds = Integer.getInteger("checkpoint.seeds", 25);
+        int seeds = SeedCount.of("checkpoint.seeds", 25);
         for (long seed = 1; seed <= seeds; seed++) {
             Random random = new Random(seed);
             try (ShardStateMachine machine = machine(engine, random)) {

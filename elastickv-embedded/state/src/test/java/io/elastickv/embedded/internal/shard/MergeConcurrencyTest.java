@@ -42,6 +42,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * numbers with a constant sum. A key's version must never decrease, whichever shard owns the key.
  */
 @Tag("slow")
+@Tag("races")
 class MergeConcurrencyTest {
 
     private static final long RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(2_500);

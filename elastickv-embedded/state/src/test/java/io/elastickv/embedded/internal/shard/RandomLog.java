@@ -36,7 +36,7 @@ final class RandomLog {
             long logTimeMillis,
             long size,
             Map<String, String> entries,
-            List<Integer> slotSizes,
+            Map<Integer, Long> slotSizes,
             List<String> expiring,
             List<String> scan) {}
 
@@ -168,9 +168,14 @@ final class RandomLog {
                         value.version() + " until " + value.expiresAtMillis() + ": " + ShardModel.s(value.value()));
             }
         }
-        List<Integer> slotSizes = new ArrayList<>();
-        for (int slot = 0; slot < KeySlot.COUNT; slot++) {
-            slotSizes.add((int) of.store().countKeys(slot, slot));
+        Map<Integer, Long> slotSizes = new TreeMap<>();
+        for (int first = 0; first < KeySlot.COUNT; first += 64) {
+            // Most slots are empty, and counting each of them would dominate the time of the tests.
+            if (of.store().countKeys(first, first + 63) != 0) {
+                for (int slot = first; slot < first + 64; slot++) {
+                    slotSizes.put(slot, of.store().countKeys(slot, slot));
+                }
+            }
         }
         List<String> expiring = new ArrayList<>();
         of.collectExpired(Long.MAX_VALUE, Integer.MAX_VALUE).forEach(key -> expiring.add(ShardModel.s(key)));

@@ -53,6 +53,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * or mixed values from before and after a split.
  */
 @Tag("slow")
+@Tag("races")
 class SplitConcurrencyTest {
 
     private static final long RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(2_500);

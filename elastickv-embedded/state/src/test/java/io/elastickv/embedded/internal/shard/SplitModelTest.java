@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.shard;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.SeedCount;
 import io.elastickv.embedded.internal.storage.checkpoint.CaptureFailedException;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Compares random commands, retries, splits, merges, concurrent checkpoints and restarts with a model. */
 @Tag("slow")
 @Tag("ci")
+@Tag(SeedCount.TAG)
 public class SplitModelTest {
 
     private static final byte[] CONFIGURATION = "who".getBytes(UTF_8);
@@ -34,7 +36,7 @@ public class SplitModelTest {
     @ParameterizedTest
     @EnumSource(StorageKind.class)
     void shardsDoAsTheirModelsDoHoweverTheySplit(StorageKind engine) throws Exception {
-        int seeds = Integer.getInteger("split.seeds", 15);
+        int seeds = SeedCount.of("split.seeds", 15);
         int copiedWhileServing = 0;
         for (long seed = 1; seed <= seeds; seed++) {
             StorageKind other = engine == StorageKind.HEAP ? StorageKind.OFF_HEAP : StorageKind.HEAP;

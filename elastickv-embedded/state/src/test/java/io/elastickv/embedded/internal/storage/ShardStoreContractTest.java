@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.storage;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.SeedCount;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import io.elastickv.embedded.internal.storage.memory.MemoryStore;
@@ -19,12 +20,13 @@ class ShardStoreContractTest extends ShardStoreContract {
 
     static Stream<Arguments> enginesAndSeeds() {
         return Arrays.stream(StorageKind.values())
-                .flatMap(engine -> IntStream.rangeClosed(1, Integer.getInteger("store.seeds", 4))
+                .flatMap(engine -> IntStream.rangeClosed(1, SeedCount.of("store.seeds", 4))
                         .mapToObj(seed -> Arguments.of(engine, seed)));
     }
 
     @ParameterizedTest
     @MethodSource("enginesAndSeeds")
+    @Tag(SeedCount.TAG)
     void everyReadAgreesWithTheModel(StorageKind engine, int seed) throws IOException {
         compareWithModel(
                 new MemoryStore(engine, new StorageOptions(128, 64, 2, 256), FIRST_SLOT, LAST_SLOT, KeySlot::of), seed);

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.placement.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.SeedCount;
 import io.elastickv.embedded.internal.placement.plan.model.AutomationSwitches;
 import io.elastickv.embedded.internal.placement.plan.model.Descriptions;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.Test;
 final class PlannerSimulationTest {
 
     private static final long MIB = 1 << 20;
-    private static final long SEEDS = Long.getLong("planner.seeds", 200);
+    private static final long SEEDS = SeedCount.of("planner.seeds", 200);
 
     /** The grace period is 30 seconds, so that one simulated minute covers every behavior. */
     static final PlanSettings SETTINGS = new PlanSettings(
@@ -49,6 +50,7 @@ final class PlannerSimulationTest {
     }
 
     @Test
+    @Tag(SeedCount.TAG)
     void comesToRestBalancedAndWholeWhateverHappens() {
         for (long seed = 1; seed <= SEEDS; seed++) {
             try {
@@ -64,6 +66,7 @@ final class PlannerSimulationTest {
 
     /** The nodes' mean CPU utilization is 10 to 60 %, and higher after some nodes have left. */
     @Test
+    @Tag(SeedCount.TAG)
     void comesToRestWithNoNodeShortBesideOneWithRoomWhateverHappens() {
         for (long seed = 1; seed <= SEEDS; seed++) {
             double mean = 0.1 + 0.05 * (seed % 11);

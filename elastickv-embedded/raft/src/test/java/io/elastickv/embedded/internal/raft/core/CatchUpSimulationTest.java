@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.SeedCount;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -16,9 +17,10 @@ import org.junit.jupiter.api.Test;
 class CatchUpSimulationTest {
 
     private static final long FIRST = Long.getLong("sim.seed", Long.getLong("sim.first", 1));
-    private static final long SEEDS = Long.getLong("sim.seed") != null ? 1 : Long.getLong("sim.slow.seeds", 1_000);
+    private static final long SEEDS = Long.getLong("sim.seed") != null ? 1 : SeedCount.of("sim.slow.seeds", 1_000);
 
     @Test
+    @Tag(SeedCount.TAG)
     void everyReplicaCatchesUpOnSlowLinksWhileTheLoadContinues() {
         int restarts = 0;
         int refusals = 0;

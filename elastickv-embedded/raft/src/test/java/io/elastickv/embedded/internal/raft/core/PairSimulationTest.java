@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.raft.core;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.SeedCount;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
@@ -12,9 +13,10 @@ import org.junit.jupiter.api.Test;
 @Tag("simulation")
 @Tag("slow")
 @Tag("ci")
+@Tag(SeedCount.TAG)
 class PairSimulationTest {
 
-    private static final long SEEDS = Long.getLong("sim.seeds", 400);
+    private static final long SEEDS = SeedCount.of("sim.seeds", 400);
     private static final long FIRST = Long.getLong("sim.first", 1);
     private static final long FROM = Long.getLong("sim.seed", FIRST);
     private static final long TO = Long.getLong("sim.seed", FIRST + SEEDS - 1);

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.SeedCount;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -13,9 +14,10 @@ import org.junit.jupiter.api.Test;
 @Tag("simulation")
 @Tag("slow")
 @Tag("ci")
+@Tag(SeedCount.TAG)
 class PowerCutSimulationTest {
 
-    private static final long SEEDS = Long.getLong("sim.seeds", 1_500);
+    private static final long SEEDS = SeedCount.of("sim.seeds", 1_500);
     private static final long FIRST = Long.getLong("sim.first", 1);
 
     @Test

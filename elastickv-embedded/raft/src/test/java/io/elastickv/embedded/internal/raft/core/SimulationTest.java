@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.SeedCount;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -11,9 +12,10 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("simulation")
 @Tag("slow")
+@Tag(SeedCount.TAG)
 class SimulationTest {
 
-    private static final long SEEDS = Long.getLong("sim.seeds", 1_500);
+    private static final long SEEDS = SeedCount.of("sim.seeds", 1_500);
     private static final long FIRST = Long.getLong("sim.first", 1);
     private static final long FROM = Long.getLong("sim.seed", FIRST);
     private static final long TO = Long.getLong("sim.seed", FIRST + SEEDS - 1);
