@@ -36,7 +36,7 @@ run_jepsen() {
         lein=(lein update-in : assoc :local-repo "\"$repository\"" --)
         if ! timeout 300 "${lein[@]}" deps >/dev/null 2>&1; then
             echo "jepsen: skipped, Clojars unreachable"
-        elif build_demo && timeout 900 "${lein[@]}" test >"$repository/log" 2>&1; then
+        elif { build_demo && timeout 900 "${lein[@]}" test; } >"$repository/log" 2>&1; then
             echo "jepsen: ran, valid"
         else
             tail -n 100 "$repository/log"

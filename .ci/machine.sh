@@ -6,6 +6,7 @@ install_missing_tools() {
     command -v redis-cli >/dev/null && command -v redis-benchmark >/dev/null || packages+=(redis-tools)
     command -v redis-server >/dev/null || packages+=(redis-server)
     command -v openssl >/dev/null || packages+=(openssl)
+    command -v pgrep >/dev/null || packages+=(procps)
     command -v ip >/dev/null || packages+=(iproute2)
     command -v prlimit >/dev/null || packages+=(util-linux)
     command -v iptables >/dev/null || packages+=(iptables)
@@ -35,8 +36,8 @@ install_seaweedfs() {
     local prefix=${XDG_CACHE_HOME:-$HOME/.cache}/elastickv/seaweedfs-$version
     if [[ ! -x $prefix/bin/weed ]]; then
         if ! command -v micromamba >/dev/null; then
-            say "the tests need SeaweedFS $version or newer: put weed or micromamba on the PATH" >&2
-            exit 1
+            say "the S3 test will fail without SeaweedFS $version or newer: put weed or micromamba on the PATH" >&2
+            return
         fi
         say "installing SeaweedFS $version in $prefix"
         micromamba create -q -y -p "$prefix" --override-channels -c conda-forge "seaweedfs=$version"
