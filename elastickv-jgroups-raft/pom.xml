@@ -211,7 +211,6 @@
                                         <include>io/elastickv/embedded/it/fault/SnapshotSafetyIT.java</include>
                                         <include>io/elastickv/embedded/it/lock/CoordinationIT.java</include>
                                         <include>io/elastickv/embedded/it/lock/LockOutageIT.java</include>
-                                        <include>io/elastickv/embedded/it/lock/SessionsIT.java</include>
                                         <include>io/elastickv/embedded/it/node/AnyPortIT.java</include>
                                         <include>io/elastickv/embedded/it/node/BackupIT.java</include>
                                         <include>io/elastickv/embedded/it/node/CheckpointIT.java</include>
@@ -257,6 +256,7 @@
                                     <forkCount>1</forkCount>
                                     <includes combine.self="override">
                                         <include>io/elastickv/embedded/it/fault/ServicesChaosIT.java</include>
+                                        <include>io/elastickv/embedded/it/lock/SessionsIT.java</include>
                                         <include>io/elastickv/embedded/it/transaction/WaitQueuesIT.java</include>
                                     </includes>
                                 </configuration>

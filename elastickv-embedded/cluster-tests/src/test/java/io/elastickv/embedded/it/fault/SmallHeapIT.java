@@ -46,12 +46,14 @@ class SmallHeapIT {
 
     @Test
     @Tag("extended")
+    @Tag("alone")
     void aBurstOfAClientHurtsNoMemberWithASmallHeap() {
         burstOfAClient("256m");
     }
 
     @Test
     @Tag("extended")
+    @Tag("alone")
     void aBurstOfAClientHurtsNoMemberWithATinyHeap() {
         burstOfAClient("128m");
     }
@@ -64,6 +66,7 @@ class SmallHeapIT {
     }
 
     @Test
+    @Tag("alone")
     void burstsOfAllMembersHurtNoneOfThem() {
         try (ProcessCluster cluster = new ProcessCluster(directory, "256m", SETTINGS)) {
             burstOfMembers(cluster);
@@ -72,6 +75,7 @@ class SmallHeapIT {
 
     @Test
     @Tag("extended")
+    @Tag("alone")
     void aSingleNodeOutlivesABurstToo() {
         try (ProcessCluster cluster = new ProcessCluster(directory, "256m", SETTINGS, 1)) {
             burstOfMembers(cluster);

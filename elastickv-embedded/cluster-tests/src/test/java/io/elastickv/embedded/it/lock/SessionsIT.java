@@ -84,6 +84,7 @@ final class SessionsIT extends ServicesFixture {
 
     @Test
     @Tag("extended")
+    @Tag("alone")
     void tenThousandLocksAndWaitersSurviveASplitAndEndWithTheirNode() throws Exception {
         holdAndAwaitAcrossASplit(10_000);
     }
