@@ -140,9 +140,12 @@ final class JdkContractsIT {
     }
 
     private final class Watches extends FlowPublisherVerification<Change<String, String>> {
-        /** Waits 10 s for expected signals, and 50 ms for signals that must not occur. */
+        /**
+         * Waits 10 s for expected signals, and 50 ms for signals that must not occur. The TCK looks for an expected
+         * error only once, after the poll interval, so that interval must be long.
+         */
         Watches() {
-            super(new TestEnvironment(10_000, 50, 50));
+            super(new TestEnvironment(10_000, 50, 3_000));
         }
 
         @Override
