@@ -925,6 +925,16 @@
                             <execution>
                                 <phase>package</phase>
                                 <goals>
+                                    <goal>makeBom</goal>
+                                </goals>
+                            </execution>
+                            <!-- This goal resets the class paths of other modules, so only the root may run it in a
+                                 parallel build. -->
+                            <execution>
+                                <id>aggregate</id>
+                                <inherited>false</inherited>
+                                <phase>package</phase>
+                                <goals>
                                     <goal>makeAggregateBom</goal>
                                 </goals>
                             </execution>
