@@ -19,6 +19,8 @@
         <maven.install.skip>true</maven.install.skip>
     </properties>
     <modules>
+        <!-- This module comes first, because its tests mostly wait for their server, and the starter depends on it. -->
+        <module>elastickv-s3</module>
         <module>elastickv-bucket4j</module>
         <module>elastickv-class-path</module>
         <module>elastickv-codecs</module>
@@ -27,7 +29,6 @@
         <module>elastickv-lua</module>
         <module>elastickv-micrometer</module>
         <module>elastickv-redis-libraries</module>
-        <module>elastickv-s3</module>
         <module>elastickv-shedlock</module>
         <module>elastickv-spring-boot-starter</module>
         <module>elastickv-spring-boot-test</module>

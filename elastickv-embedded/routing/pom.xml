@@ -15,6 +15,10 @@
     <name>Elastickv embedded: routing</name>
     <description>The key-value API, and the path of a request to the shard's leader.</description>
 
+    <properties>
+        <test.forks>2</test.forks>
+    </properties>
+
     <dependencies>
         <dependency>
             <groupId>io.elastickv</groupId>

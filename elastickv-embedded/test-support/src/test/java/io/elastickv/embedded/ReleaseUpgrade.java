@@ -83,7 +83,7 @@ public final class ReleaseUpgrade implements AutoCloseable {
                     assertThat(status.nodeVersions()).containsEntry(name, from);
                 });
                 assertBothVersionsTakeTurns(services, beforeEachRestart);
-                iterations += stopServices(cluster.member(i));
+                iterations += stopServices(cluster.member(i)).join();
                 restart(i, Map.of());
                 startServices(cluster.member(i), ClusterVersion.CURRENT);
                 registers.awaitProgress();
@@ -95,10 +95,10 @@ public final class ReleaseUpgrade implements AutoCloseable {
             }
             awaitActive(admin, ClusterVersion.CURRENT);
             awaitProgressEverywhere(services);
-            for (int i = 0; i < cluster.size(); i++) {
-                iterations += stopServices(cluster.member(i));
-            }
+            List<CompletableFuture<Long>> stopped =
+                    cluster.running().stream().map(ReleaseUpgrade::stopServices).toList();
             iterations += services.stopAndCheck();
+            iterations += stopped.stream().mapToLong(CompletableFuture::join).sum();
             registers.stopAndCheck("upgrade from " + ClusterVersion.describe(from));
         }
         ServicesLoad.checkTotals(client, iterations);
@@ -199,10 +199,12 @@ public final class ReleaseUpgrade implements AutoCloseable {
         assertThat(member.ask("services start").join()).isEqualTo(Integer.toString(libraryVersion));
     }
 
-    private static long stopServices(ProcessMember member) {
-        String answer = member.ask("services stop").join();
-        assertThat(answer).containsOnlyDigits();
-        return Long.parseLong(answer);
+    /** Stops the load of a member. The result is the number of iterations that the load has completed. */
+    private static CompletableFuture<Long> stopServices(ProcessMember member) {
+        return member.ask("services stop").thenApply(answer -> {
+            assertThat(answer).containsOnlyDigits();
+            return Long.parseLong(answer);
+        });
     }
 
     private static void awaitActive(ClusterAdmin admin, int version) {

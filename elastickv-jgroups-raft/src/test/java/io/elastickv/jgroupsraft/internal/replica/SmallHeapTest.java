@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,6 +39,7 @@ public class SmallHeapTest {
         command.addAll(List.of(
                 "-Xmx" + HEAP_MIB + "m",
                 "-XX:+ExitOnOutOfMemoryError",
+                "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                 SmallHeapTest.class.getName(),
@@ -95,7 +96,7 @@ public class SmallHeapTest {
 
     private static Bytes value(int number) {
         byte[] bytes = new byte[VALUE_BYTES];
-        new Random(number).nextBytes(bytes);
+        new SplittableRandom(number).nextBytes(bytes);
         return Bytes.copyOf(bytes);
     }
 }

@@ -30,8 +30,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Random;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -70,7 +70,7 @@ class CheckpointTest {
 
     private static byte[] bytes(int length, int seed) {
         byte[] value = new byte[length];
-        new Random(seed).nextBytes(value);
+        new SplittableRandom(seed).nextBytes(value);
         return value;
     }
 

@@ -36,18 +36,16 @@ import org.junit.jupiter.api.Test;
  */
 class DriverSimulationTest {
 
-    private static final long SECONDS = 2;
+    private static final int SEEDS = 16;
     private static final long MAX_ERROR_MILLIS = 10 * 3_600_000L;
 
     @Test
     void aClusterComesToRestWholeWhateverHappened() {
         Long one = Long.getLong("sim.seed");
-        int seeds = Integer.getInteger("sim.seeds", 0);
-        long until = System.nanoTime() + SECONDS * 1_000_000_000L;
+        int count = one == null ? Integer.getInteger("sim.seeds", SEEDS) : 1;
         Map<String, Integer> seen = new TreeMap<>();
-        long seed = one == null ? 1 : one;
-        int count = 0;
-        while (one == null ? (seeds == 0 ? count < 4 || System.nanoTime() < until : count < seeds) : count == 0) {
+        long first = one == null ? 1 : one;
+        for (long seed = first; seed < first + count; seed++) {
             Run run = new Run(seed);
             try {
                 run.run();
@@ -56,8 +54,6 @@ class DriverSimulationTest {
             }
             run.rig.ended.forEach(past ->
                     seen.merge(past.operation().getClass().getSimpleName() + " " + past.outcome(), 1, Integer::sum));
-            seed++;
-            count++;
         }
         System.out.println("seeds: " + count + ", operations: " + seen);
         assertThat(seen).isNotEmpty();
