@@ -166,6 +166,9 @@
         <!-- Maven tests several modules at once. More processes pay off only in a module with many integration tests,
              because each process needs seconds to warm up. -->
         <it.forks>1</it.forks>
+        <!-- A module whose longest class comes late in the alphabet reverses the order, so that this class does not run
+             alone at the end. -->
+        <it.runOrder>alphabetical</it.runOrder>
     </properties>
 
     <dependencyManagement>
@@ -501,7 +504,7 @@
                         <excludedGroups>${test.excludedGroups}</excludedGroups>
                         <forkCount>${it.forks}</forkCount>
                         <reuseForks>true</reuseForks>
-                        <runOrder>alphabetical</runOrder>
+                        <runOrder>${it.runOrder}</runOrder>
                         <trimStackTrace>false</trimStackTrace>
                         <forkedProcessTimeoutInSeconds>${test.timeoutSeconds}</forkedProcessTimeoutInSeconds>
                         <forkedProcessExitTimeoutInSeconds>30</forkedProcessExitTimeoutInSeconds>
@@ -748,6 +751,22 @@
                     </plugin>
                 </plugins>
             </build>
+        </profile>
+        <!-- Lets .ci/run resolve the class path of Error Prone and NullAway. -->
+        <profile>
+            <id>error-prone-class-path</id>
+            <dependencies>
+                <dependency>
+                    <groupId>com.google.errorprone</groupId>
+                    <artifactId>error_prone_core</artifactId>
+                    <version>${errorprone.version}</version>
+                </dependency>
+                <dependency>
+                    <groupId>com.uber.nullaway</groupId>
+                    <artifactId>nullaway</artifactId>
+                    <version>${nullaway.version}</version>
+                </dependency>
+            </dependencies>
         </profile>
         <!-- Huge pages save page faults, which are expensive in a virtual machine. Only Linux has this flag. -->
         <profile>
