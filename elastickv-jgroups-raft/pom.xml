@@ -20,6 +20,7 @@
         <module.name>io.elastickv.jgroupsraft</module.name>
         <!-- Most tests of this module wait for half of their time. -->
         <it.forks>3</it.forks>
+        <it.runOrder>reversealphabetical</it.runOrder>
         <test.forks>2</test.forks>
     </properties>
 
@@ -166,30 +167,42 @@
                         <include>io/elastickv/embedded/it/store/OffHeapStoreIT.java</include>
                     </includes>
                 </configuration>
-                <executions>
-                    <execution>
-                        <id>disk</id>
-                        <goals>
-                            <goal>integration-test</goal>
-                            <goal>verify</goal>
-                        </goals>
-                        <configuration>
-                            <reportNameSuffix>disk</reportNameSuffix>
-                            <systemPropertyVariables>
-                                <elastickv.test.storage>DISK</elastickv.test.storage>
-                            </systemPropertyVariables>
-                            <includes combine.self="override">
-                                <include>io/elastickv/embedded/it/store/OffHeapStoreIT.java</include>
-                                <include>io/elastickv/embedded/it/node/CheckpointIT.java</include>
-                            </includes>
-                        </configuration>
-                    </execution>
-                </executions>
             </plugin>
         </plugins>
     </build>
 
     <profiles>
+        <!-- Also runs this engine on the disk storage. -->
+        <profile>
+            <id>ci</id>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-failsafe-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <id>disk</id>
+                                <goals>
+                                    <goal>integration-test</goal>
+                                    <goal>verify</goal>
+                                </goals>
+                                <configuration>
+                                    <reportNameSuffix>disk</reportNameSuffix>
+                                    <systemPropertyVariables>
+                                        <elastickv.test.storage>DISK</elastickv.test.storage>
+                                    </systemPropertyVariables>
+                                    <includes combine.self="override">
+                                        <include>io/elastickv/embedded/it/store/OffHeapStoreIT.java</include>
+                                        <include>io/elastickv/embedded/it/node/CheckpointIT.java</include>
+                                    </includes>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
         <!-- Adds the shared tests that CI does not repeat. They run even if test.groups selects other tags. -->
         <profile>
             <id>extended</id>

@@ -17,6 +17,7 @@
     <properties>
         <module.name>io.elastickv.rocksdb</module.name>
         <it.forks>3</it.forks>
+        <it.runOrder>reversealphabetical</it.runOrder>
         <test.forks>2</test.forks>
     </properties>
 
@@ -82,16 +83,11 @@
                     </systemPropertyVariables>
                     <includes>
                         <include>io/elastickv/rocksdb/**/*IT.java</include>
-                        <include>io/elastickv/embedded/internal/node/MergeIT.java</include>
                         <include>io/elastickv/embedded/internal/node/SplitCrashIT.java</include>
                         <include>io/elastickv/embedded/it/fault/LinearizabilityIT.java</include>
                         <include>io/elastickv/embedded/it/fault/ProcessIT.java</include>
                         <include>io/elastickv/embedded/it/node/BackupIT.java</include>
-                        <include>io/elastickv/embedded/it/queue/QueueIT.java</include>
-                        <include>io/elastickv/embedded/it/store/OffHeapRangesIT.java</include>
                         <include>io/elastickv/embedded/it/store/OffHeapStoreIT.java</include>
-                        <include>io/elastickv/embedded/it/transaction/FunctionsIT.java</include>
-                        <include>io/elastickv/embedded/it/transaction/TransactionsIT.java</include>
                     </includes>
                 </configuration>
                 <executions>
@@ -118,6 +114,27 @@
     </build>
 
     <profiles>
+        <!-- Adds shared tests that the standard level runs only on the other storages. -->
+        <profile>
+            <id>ci</id>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-failsafe-plugin</artifactId>
+                        <configuration>
+                            <includes combine.children="append">
+                                <include>io/elastickv/embedded/internal/node/MergeIT.java</include>
+                                <include>io/elastickv/embedded/it/queue/QueueIT.java</include>
+                                <include>io/elastickv/embedded/it/store/OffHeapRangesIT.java</include>
+                                <include>io/elastickv/embedded/it/transaction/FunctionsIT.java</include>
+                                <include>io/elastickv/embedded/it/transaction/TransactionsIT.java</include>
+                            </includes>
+                        </configuration>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
         <!-- Adds the shared tests that CI does not repeat. They run even if test.groups selects other tags. -->
         <profile>
             <id>extended</id>

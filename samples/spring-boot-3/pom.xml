@@ -143,6 +143,16 @@
                     </testIncludes>
                 </configuration>
             </plugin>
+            <!-- CI kills an instance only on Spring Boot 4. The profile "extended" repeats that test here. -->
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-failsafe-plugin</artifactId>
+                <configuration>
+                    <includes>
+                        <include>**/ShopIT.java</include>
+                    </includes>
+                </configuration>
+            </plugin>
             <!-- Off-heap storage needs access to two JDK packages. The manifest grants that access for "java -jar",
                  and the jvmArguments below grant it for "mvn spring-boot:run". -->
             <plugin>
@@ -175,4 +185,33 @@
             </plugin>
         </plugins>
     </build>
+
+    <profiles>
+        <profile>
+            <id>extended</id>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-failsafe-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <id>extended</id>
+                                <goals>
+                                    <goal>integration-test</goal>
+                                    <goal>verify</goal>
+                                </goals>
+                                <configuration>
+                                    <groups combine.self="override"/>
+                                    <includes combine.self="override">
+                                        <include>**/KilledInstanceIT.java</include>
+                                    </includes>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+    </profiles>
 </project>

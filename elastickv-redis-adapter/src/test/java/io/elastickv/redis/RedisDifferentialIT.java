@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Sends the same random commands to a real Redis server and to the adapter, and compares the replies. Requires an
  * installed Redis server.
  */
+@Tag("ci")
 class RedisDifferentialIT {
 
     private static final Path SERVER = Path.of("/usr/bin/redis-server");

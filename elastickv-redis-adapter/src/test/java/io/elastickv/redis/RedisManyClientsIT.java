@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Tests that clients cannot exhaust a heap of 128 MB together. The data is off the heap, so each read is a copy. */
 @Timeout(300)
+@Tag("ci")
 class RedisManyClientsIT {
     private static final String MEGABYTE = "x".repeat(1 << 20);
     private static final int VALUES = 70;

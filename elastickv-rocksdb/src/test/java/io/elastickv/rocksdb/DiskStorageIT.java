@@ -37,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what only the disk storage does. The shared tests, which pom.xml lists, cover everything else. */
 @Timeout(240)
+@Tag("ci")
 final class DiskStorageIT {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
     private static final int KEYS = 200;
@@ -170,7 +171,6 @@ final class DiskStorageIT {
     }
 
     @Test
-    @Tag("ci")
     void aNearlyFullDiskRefusesWritesUntilDeletesHaveFreedSpace() {
         try (TmpfsMounts mounts = new TmpfsMounts(DiskStorageIT.class)) {
             mounts.mount(directory.resolve(LocalCluster.nameOf(1)), "size=256m");

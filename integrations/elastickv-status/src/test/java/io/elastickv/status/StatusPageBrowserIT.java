@@ -34,12 +34,14 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Watches a cluster in headless Chromium through a hot spot, a pause and the loss of the majority. With the property
  * {@code screenshots}, the test saves pictures of the page in that directory.
  */
+@Tag("ci")
 final class StatusPageBrowserIT {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
