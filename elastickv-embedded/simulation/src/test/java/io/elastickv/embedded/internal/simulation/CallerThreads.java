@@ -32,9 +32,9 @@ final class CallerThreads {
 
     /**
      * The real time within which a task must end or block on a simulated queue. A task that takes longer is waiting for
-     * something outside the simulation.
+     * something outside the simulation. The limit is long, because CI runs the simulations at the lowest priority.
      */
-    private static final long STUCK_SECONDS = 60;
+    private static final long STUCK_SECONDS = 600;
 
     /** Unwinds the stack of a task that is still blocked when the simulation ends. */
     static final class Abandoned extends Error {
