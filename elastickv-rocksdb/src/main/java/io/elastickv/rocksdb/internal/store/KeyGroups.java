@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,6 +81,21 @@ final class KeyGroups {
         Group group = groups.get(name);
         int at = group == null ? 0 : group.position(slot);
         return group != null && group.slotAt(at) == slot ? group.cells[at] & MAX_COUNT : 0;
+    }
+
+    /** Counts a group's keys in the included slots of a range. Visits only the slots in which the group has keys. */
+    long sum(ByteKey name, int first, int last, IntPredicate included) {
+        Group group = groups.get(name);
+        if (group == null) {
+            return 0;
+        }
+        long sum = 0;
+        for (int at = group.position(first); group.slotAt(at) <= last; at++) {
+            if (included.test(group.slotAt(at))) {
+                sum += group.cells[at] & MAX_COUNT;
+            }
+        }
+        return sum;
     }
 
     /** Returns the first slot from {@code slot} on in which a group has keys, or {@link Integer#MAX_VALUE}. */

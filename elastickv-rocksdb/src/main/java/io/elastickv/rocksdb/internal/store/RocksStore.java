@@ -297,13 +297,15 @@ public final class RocksStore implements ShardStore {
         ByteKey group = new ByteKey(mapPrefix);
         KeyInterval keys = KeyInterval.withPrefix(mapPrefix);
         List<Integer> withExpired = new ArrayList<>();
-        long count = contents.sum(first, last, slot -> {
-            long stored = contents.groups.count(group, slot.number);
-            if (stored > 0 && slot.mayHaveExpired(nowMillis)) {
-                withExpired.add(slot.number);
-                return 0;
-            }
-            return stored;
+        long count = contents.locked(() -> {
+            contents.check(last);
+            return contents.groups.sum(group, first, last, slot -> {
+                boolean expiring = contents.slot(slot).mayHaveExpired(nowMillis);
+                if (expiring) {
+                    withExpired.add(slot);
+                }
+                return !expiring;
+            });
         });
         for (int slot : withExpired) {
             count += read(slot, view -> view.count(keys) - view.countExpired(keys, nowMillis));
