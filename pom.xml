@@ -147,8 +147,9 @@
         <test.jvmFlags>-Xmx1g ${test.pageFlags} -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory}</test.jvmFlags>
         <!-- Most tests run much code only briefly, so the optimizing compiler would use about as much CPU time as the
              tests. The extended unit tests and the soak tests keep that compiler.
-             The code cache keeps its usual size. -->
-        <it.jvmFlags>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</it.jvmFlags>
+             The code cache keeps its usual size. Verifying bytecode slows the start of each test process; the tests
+             that start the finished jars still verify the shaded classes. -->
+        <it.jvmFlags>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</it.jvmFlags>
         <unit.jvmFlags>${it.jvmFlags}</unit.jvmFlags>
         <!-- This collector needs the least CPU time. The extended tests, the soak tests and the tests on a newer JDK
              use the JVM's default. -->

@@ -88,6 +88,8 @@ public final class ProcessMember {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx" + heap,
                 "-XX:TieredStopAtLevel=1",
+                "-XX:+UnlockDiagnosticVMOptions",
+                "-XX:-BytecodeVerificationRemote",
                 "-XX:+UseSerialGC"));
         for (String argument : ManagementFactory.getRuntimeMXBean().getInputArguments()) {
             // Passes on this JVM's flags, which the off-heap store needs.
