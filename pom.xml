@@ -836,7 +836,9 @@
                                     <excludes>
                                         <exclude>**/*$*</exclude>
                                         <exclude>%regex[.*/embedded/architecture/.*]</exclude>
-                                        <exclude>%regex[.*/embedded/internal/(command|shard|transport)/.*]</exclude>
+                                        <exclude>%regex[.*/embedded/internal/(collection|command|shard|transport)/.*]</exclude>
+                                        <exclude>%regex[.*/embedded/internal/node/(control|disposable|replica)/.*]</exclude>
+                                        <exclude>**/ReadmeTest*</exclude>
                                     </excludes>
                                 </configuration>
                             </execution>
