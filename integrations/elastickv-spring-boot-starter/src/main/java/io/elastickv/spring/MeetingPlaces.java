@@ -1,6 +1,7 @@
 package io.elastickv.spring;
 
 import io.elastickv.embedded.MeetingPlace;
+import io.elastickv.embedded.internal.meeting.JdbcMeetingPlace;
 import io.elastickv.s3.S3MeetingPlace;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -47,7 +48,11 @@ final class MeetingPlaces implements DisposableBean {
                     + " directory, give each cluster its own path instead.");
         }
         if (location.isEmpty()) {
-            return use(MeetingPlace.class);
+            Optional<MeetingPlace> bean = use(MeetingPlace.class);
+            if (bean.filter(JdbcMeetingPlace.class::isInstance).isPresent()) {
+                DatabaseInitializers.run(beans);
+            }
+            return bean;
         }
         if (beans.getBeanNamesForType(MeetingPlace.class).length > 0) {
             throw new IllegalArgumentException(
@@ -63,6 +68,7 @@ final class MeetingPlaces implements DisposableBean {
         DataSource source = use(DataSource.class)
                 .orElseThrow(() -> new IllegalArgumentException("meeting-place=jdbc needs a DataSource bean, but the"
                         + " application has none. Add spring-boot-starter-jdbc, and set spring.datasource.url."));
+        DatabaseInitializers.run(beans);
         return clusterName == null ? MeetingPlace.jdbc(source) : MeetingPlace.jdbc(source, clusterName);
     }
 

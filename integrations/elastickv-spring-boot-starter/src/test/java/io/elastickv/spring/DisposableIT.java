@@ -12,6 +12,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcConnectionPool;
 import org.h2.jdbcx.JdbcDataSource;
@@ -21,6 +23,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.sql.init.AbstractScriptDatabaseInitializer;
+import org.springframework.boot.sql.init.DatabaseInitializationSettings;
 import org.springframework.boot.test.context.ConfigDataApplicationContextInitializer;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.SpringBootTestContextBootstrapper;
@@ -98,6 +102,41 @@ class DisposableIT {
         disposable
                 .withBean(MeetingPlace.class, () -> MeetingPlace.directory(directory))
                 .run(context -> assertThat(store(context).get(KEY)).isPresent());
+    }
+
+    /** Stands for {@code schema.sql}. The tests make the bean lazy, so that Spring does not create it first. */
+    private static class Schema extends AbstractScriptDatabaseInitializer {
+        Schema() {
+            super(new DatabaseInitializationSettings());
+        }
+
+        @Override
+        protected void runScripts(Scripts scripts) {}
+    }
+
+    @Test
+    void theDatabaseIsInitializedBeforeTheNodeStarts() {
+        List<String> order = new ArrayList<>();
+        inDatabase()
+                .withBean(
+                        Schema.class,
+                        () -> {
+                            order.add("scripts");
+                            return new Schema();
+                        },
+                        bean -> bean.setLazyInit(true))
+                .withBean(ElastickvCustomizer.class, () -> builder -> order.add("node"))
+                .run(context -> assertThat(order).containsExactly("scripts", "node"));
+    }
+
+    @Test
+    void anInitializerMayDependOnTheNode() {
+        inDatabase()
+                .withBean(Schema.class, Schema::new, bean -> {
+                    bean.setLazyInit(true);
+                    bean.setDependsOn("elastickvStore");
+                })
+                .run(context -> assertThat(context.getBean(Schema.class)).isNotNull());
     }
 
     @Test
