@@ -4,14 +4,19 @@ import io.elastickv.embedded.internal.shared.MeetingPlaceInput;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.stream.Stream;
+import java.util.zip.CRC32;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.core.ResponseInputStream;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.ChecksumAlgorithm;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
@@ -56,28 +61,57 @@ final class S3Streams {
                     nextPart(data, buffer, length));
             return;
         }
-        String upload = client.createMultipartUpload(
-                        request -> request.bucket(bucket).key(key).overrideConfiguration(TIMEOUT))
+        // By default, the client adds a checksum to each part. Amazon S3 then completes the upload only if the upload
+        // has named the algorithm, and the list of parts repeats the checksums.
+        ChecksumAlgorithm algorithm = addsChecksums() ? ChecksumAlgorithm.CRC32 : null;
+        String upload = client.createMultipartUpload(request -> request.bucket(bucket)
+                        .key(key)
+                        .checksumAlgorithm(algorithm)
+                        .overrideConfiguration(TIMEOUT))
                 .uploadId();
         List<CompletedPart> parts = new ArrayList<>();
         for (long left = length; left > 0; left -= buffer.length) {
             int number = parts.size() + 1;
+            RequestBody body = nextPart(data, buffer, left);
+            String checksum = algorithm == null ? null : crc32(buffer, (int) Math.min(left, buffer.length));
             UploadPartRequest request = UploadPartRequest.builder()
                     .bucket(bucket)
                     .key(key)
                     .uploadId(upload)
                     .partNumber(number)
+                    .checksumCRC32(checksum)
                     .overrideConfiguration(TIMEOUT)
                     .build();
-            String eTag =
-                    client.uploadPart(request, nextPart(data, buffer, left)).eTag();
-            parts.add(CompletedPart.builder().partNumber(number).eTag(eTag).build());
+            String eTag = client.uploadPart(request, body).eTag();
+            parts.add(CompletedPart.builder()
+                    .partNumber(number)
+                    .eTag(eTag)
+                    .checksumCRC32(checksum)
+                    .build());
         }
         client.completeMultipartUpload(request -> request.bucket(bucket)
                 .key(key)
                 .uploadId(upload)
                 .multipartUpload(completed -> completed.parts(parts))
                 .overrideConfiguration(TIMEOUT));
+    }
+
+    private boolean addsChecksums() {
+        try {
+            return client.serviceClientConfiguration().requestChecksumCalculation()
+                    != RequestChecksumCalculation.WHEN_REQUIRED;
+        } catch (UnsupportedOperationException | LinkageError e) {
+            return false; // The application has its own implementation, or an SDK without default checksums.
+        }
+    }
+
+    private static String crc32(byte[] bytes, int count) {
+        CRC32 crc = new CRC32();
+        crc.update(bytes, 0, count);
+        return Base64.getEncoder()
+                .encodeToString(ByteBuffer.allocate(Integer.BYTES)
+                        .putInt((int) crc.getValue())
+                        .array());
     }
 
     private static RequestBody nextPart(InputStream data, byte[] buffer, long left) throws IOException {

@@ -9,13 +9,22 @@ import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
 
 /** Creates clients that use neither the machine's credentials nor its configuration. */
 final class TestClients {
 
     private TestClients() {}
 
+    /** Returns a client without the optional checksums, which SeaweedFS 4.18 rejects. */
     static S3Client of(URI endpoint) {
+        return builder(endpoint)
+                .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+                .build();
+    }
+
+    /** Returns a builder with the SDK's default for checksums, as users of Amazon S3 have it. */
+    static S3ClientBuilder builder(URI endpoint) {
         System.setProperty("aws.disableEc2Metadata", "true");
         return S3Client.builder()
                 .overrideConfiguration(configuration -> configuration.defaultProfileFile(
@@ -24,10 +33,7 @@ final class TestClients {
                         AwsBasicCredentials.create(SeaweedServer.ACCESS_KEY, SeaweedServer.SECRET_KEY)))
                 .region(Region.of(SeaweedServer.REGION))
                 .endpointOverride(endpoint)
-                .forcePathStyle(true)
-                // SeaweedFS 4.18 rejects the optional checksums.
-                .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
-                .build();
+                .forcePathStyle(true);
     }
 
     /** Replaces the environment of a process by one that leads the default chains only to the given server. */
