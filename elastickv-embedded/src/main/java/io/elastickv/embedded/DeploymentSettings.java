@@ -59,6 +59,9 @@ final class DeploymentSettings {
             throw new IllegalArgumentException(
                     "generateSharedSecret is set together with tls or sharedSecret; remove one of the settings");
         }
+        if (meetingPlace != null) {
+            RecordLookups.checkSupported(meetingPlace);
+        }
         SettingChecks.between("backups: interval", interval(), Duration.ofSeconds(1), Duration.ofDays(30));
         SettingChecks.range("backups: retained", retainedBackups, 1, 1_000);
         SettingChecks.between("handOverTimeout", handOverTimeout, Duration.ofSeconds(1), Duration.ofHours(1));

@@ -59,7 +59,7 @@ public interface MeetingPlace {
     /**
      * Returns a meeting place in a PostgreSQL, MySQL, MariaDB or H2 database. This method does not connect to the
      * database. The tables {@code elastickv_records} and {@code elastickv_streams} are created on first use, unless
-     * they exist.
+     * they exist. {@link Elastickv#start} waits up to 5 seconds for a connection, and refuses any other database.
      *
      * <p>The meeting place borrows a connection for one statement at a time, and limits each statement to 10 seconds.
      * The data source determines how long the wait for a connection may take. The connections must lead to the primary

@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatNullPointerException;
 
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.time.Duration;
 import java.util.List;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +35,20 @@ class ElastickvTest {
                 .satisfies(e ->
                         org.assertj.core.api.Assertions.assertThat(e).message().contains(messages));
         org.assertj.core.api.Assertions.assertThat(directory.resolve("data")).doesNotExist();
+    }
+
+    @Test
+    void anUnsupportedDatabaseIsRefused() {
+        DatabaseMetaData product = answering(DatabaseMetaData.class, "Oracle");
+        DataSource source = answering(DataSource.class, answering(Connection.class, product));
+        assertRefused(node().meetingPlace(MeetingPlace.jdbc(source)), "Oracle is not supported", "PostgreSQL");
+        assertRefused(node().disposable().meetingPlace(MeetingPlace.jdbc(source)), "Oracle is not supported");
+    }
+
+    /** Returns an object whose methods all return the same answer. */
+    private static <T> T answering(Class<T> type, Object answer) {
+        return type.cast(Proxy.newProxyInstance(
+                ElastickvTest.class.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> answer));
     }
 
     @Test

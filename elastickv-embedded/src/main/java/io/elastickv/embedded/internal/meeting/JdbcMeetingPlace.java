@@ -64,6 +64,11 @@ public final class JdbcMeetingPlace implements MeetingPlace {
         return key.toString();
     }
 
+    /** Connects to the database, and returns an error message if the database product is not supported. */
+    public Optional<String> whyUnsupported() throws SQLException {
+        return statements.whyUnsupported();
+    }
+
     @Override
     public Optional<Entry> read(String name) throws IOException {
         return statements.run(

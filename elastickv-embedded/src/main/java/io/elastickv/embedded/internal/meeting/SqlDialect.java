@@ -11,6 +11,14 @@ enum SqlDialect {
     MYSQL("MEDIUMTEXT", "MEDIUMBLOB", " ENGINE=InnoDB DEFAULT CHARSET=ascii"),
     H2("VARCHAR(1000000)", "VARBINARY(1000000)", "");
 
+    /** Reports a database product that has no dialect. */
+    static final class UnsupportedDatabaseException extends SQLException {
+        UnsupportedDatabaseException(String product) {
+            super(product + " is not supported. Use PostgreSQL, MySQL, MariaDB or H2, or choose another kind of"
+                    + " meeting place.");
+        }
+    }
+
     private static final int MARIADB_RECORD_CHANGED = 1020;
     private static final int MYSQL_DUPLICATE_KEY = 1062;
     private static final int MYSQL_TABLE_ACCESS_DENIED = 1142;
@@ -31,9 +39,7 @@ enum SqlDialect {
             case "PostgreSQL" -> POSTGRESQL;
             case "MySQL", "MariaDB" -> MYSQL;
             case "H2" -> H2;
-            default ->
-                throw new SQLException(product + " is not supported. Use PostgreSQL, MySQL, MariaDB or H2, or choose"
-                        + " another kind of meeting place.");
+            default -> throw new UnsupportedDatabaseException(product);
         };
     }
 

@@ -6,6 +6,7 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.util.List;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +43,16 @@ final class SqlStatements {
 
     SqlStatements(DataSource dataSource) {
         this.dataSource = dataSource;
+    }
+
+    /** See {@link JdbcMeetingPlace#whyUnsupported}. */
+    Optional<String> whyUnsupported() throws SQLException {
+        try (Connection connection = dataSource.getConnection()) {
+            SqlDialect.of(connection);
+            return Optional.empty();
+        } catch (SqlDialect.UnsupportedDatabaseException e) {
+            return Optional.ofNullable(e.getMessage());
+        }
     }
 
     <T> T run(String sql, List<?> parameters, Execution<T> execution) throws IOException {

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.disposable;
 import io.elastickv.embedded.Discovery;
 import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.common.Backoff;
+import io.elastickv.embedded.internal.meeting.JdbcMeetingPlace;
 import io.elastickv.embedded.internal.node.base.Waiting;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -13,9 +14,30 @@ import java.util.function.Consumer;
 public final class RecordLookups {
 
     private static final long PATIENCE_NANOS = 30_000_000_000L;
+    private static final long CHECK_NANOS = 5_000_000_000L;
     private static final int SECRET_BYTES = 32;
 
     private RecordLookups() {}
+
+    /**
+     * Refuses a database product that cannot be a meeting place. A database that does not answer is accepted, because a
+     * node must be able to start while its meeting place is down.
+     *
+     * @throws IllegalArgumentException if the database product is not supported
+     */
+    public static void checkSupported(MeetingPlace place) {
+        if (place instanceof JdbcMeetingPlace database) {
+            try {
+                RecordStore.standalone(place)
+                        .call(database::whyUnsupported, CHECK_NANOS)
+                        .ifPresent(reason -> {
+                            throw new IllegalArgumentException("meetingPlace: " + reason);
+                        });
+            } catch (IOException expected) {
+                // The running node reports an unavailable meeting place.
+            }
+        }
+    }
 
     /** Returns a source of the members' addresses. */
     public static Discovery discovery(MeetingPlace place) {

@@ -99,6 +99,11 @@ final class RecordStore {
     }
 
     private <T> T call(Callable<T> call) throws IOException {
+        return call(call, CALL_NANOS);
+    }
+
+    /** Runs a call to the meeting place on another thread, and waits for a limited time. */
+    <T> T call(Callable<T> call, long timeoutNanos) throws IOException {
         if (!calls.tryAcquire()) {
             throw new IOException(MAX_CALLS + " earlier calls have not returned");
         }
@@ -115,13 +120,13 @@ final class RecordStore {
                 }
             });
             started = true;
-            return waiting.get(result, CALL_NANOS);
+            return waiting.get(result, timeoutNanos);
         } catch (ExecutionException e) {
             throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
         } catch (RejectedExecutionException e) {
             throw new IOException("the node is closed", e);
         } catch (TimeoutException e) {
-            throw new IOException("there was no answer within " + CALL_NANOS / 1_000_000_000L + " s", e);
+            throw new IOException("there was no answer within " + timeoutNanos / 1_000_000_000L + " s", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the thread was interrupted");
