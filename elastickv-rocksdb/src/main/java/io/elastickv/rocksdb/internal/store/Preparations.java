@@ -91,17 +91,19 @@ final class Preparations implements DiskAccess {
         }
     }
 
-    /** Returns a database with the same rows as the store's. Blocks unless the split has been prepared. */
-    Database takeCopy() {
+    /** Makes the copy for a split. Blocks unless the split has been prepared. */
+    void ensureCopy() {
         if (copy.get() == null) {
             prepareSplit();
         }
-        return contents.locked(() -> {
-            Copy taken = Objects.requireNonNull(copy.getAndSet(null));
-            writer.recordIn(null);
-            taken.missed.forEach(taken.database::write);
-            return taken.database;
-        });
+    }
+
+    /** Returns the copy, with the same rows as the store's database. The caller must hold the store's lock. */
+    Database takeCopy() {
+        Copy taken = Objects.requireNonNull(copy.getAndSet(null));
+        writer.recordIn(null);
+        taken.missed.forEach(taken.database::write);
+        return taken.database;
     }
 
     /** Discards the copy if the command for which it was made has not split the store. */

@@ -131,10 +131,14 @@ public final class RocksStore implements ShardStore {
             throw new IllegalArgumentException("cannot split " + contents.span() + " before slot " + slot);
         }
         RocksStore right = newEmpty(slot, contents.last());
-        right.contents.adopt(preparations.takeCopy());
-        right.contents.hasForeignRows = true;
-        right.writer.deleteRows(contents.first, slot - 1);
-        removeSlots(slot, right.contents);
+        preparations.ensureCopy();
+        // A background write between taking the copy and moving the slots would be missing from the copy.
+        contents.update(() -> {
+            right.contents.adopt(preparations.takeCopy());
+            right.contents.hasForeignRows = true;
+            right.writer.deleteRows(contents.first, slot - 1);
+            removeSlots(slot, right.contents);
+        });
         return right;
     }
 
