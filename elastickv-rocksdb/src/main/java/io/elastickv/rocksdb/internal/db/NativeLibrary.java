@@ -73,13 +73,17 @@ public final class NativeLibrary {
                 FileTrees.deleteQuietly(directory); // Otherwise every killed process would leave a copy behind.
             }
         } catch (IOException | RuntimeException | UnsatisfiedLinkError e) {
-            throw new StorageException(
-                    PREFIX + "RocksDB's native library cannot be loaded from the temporary directory " + parent
-                            + " (" + e
-                            + "). The directory must be writable and must allow executing files, so it must not be"
-                            + " mounted with noexec. Set the environment variable " + DIRECTORY_VARIABLE
-                            + " to such a directory.",
-                    e);
+            throw new StorageException(describeFailure(parent, e), e);
         }
+    }
+
+    static String describeFailure(String directory, Throwable failure) {
+        if (failure.toString().contains("libstdc++")) {
+            return PREFIX + "RocksDB needs the system's C++ library (" + failure + "). Install or update the package"
+                    + " libstdc++ on Alpine, or libstdc++6 on Debian and Ubuntu.";
+        }
+        return PREFIX + "RocksDB's native library cannot be loaded from the temporary directory " + directory + " ("
+                + failure + "). The directory must be writable and must allow executing files, so it must not be"
+                + " mounted with noexec. Set the environment variable " + DIRECTORY_VARIABLE + " to such a directory.";
     }
 }
