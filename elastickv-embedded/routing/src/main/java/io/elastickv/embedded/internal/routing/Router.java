@@ -446,8 +446,9 @@ public final class Router implements Routes {
      * @param problem describes why the cluster has not formed yet
      */
     public void expireWaiting(long nowNanos, Supplier<String> problem) {
-        waiting.expire(nowNanos, () -> "is in no cluster yet: " + problem.get());
-        versions.expire(nowNanos);
+        Supplier<String> unformed = () -> "is in no cluster yet: " + problem.get();
+        waiting.expire(nowNanos, unformed);
+        versions.expire(nowNanos, unformed);
         admission.expire(nowNanos);
     }
 

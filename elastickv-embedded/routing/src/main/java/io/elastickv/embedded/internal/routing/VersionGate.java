@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,12 +31,16 @@ final class VersionGate {
     /** The unfinished calls of {@link #await}, in their order. Guarded by this. */
     private final Map<CompletableFuture<Boolean>, ClusterFeature> waits = new LinkedHashMap<>();
 
+    private final String self;
     private final Scheduler scheduler;
     private volatile @Nullable String refusal;
     private volatile int active = ClusterVersion.FIRST;
     private volatile long graceEndNanos;
+    private volatile boolean opened;
+    private volatile Supplier<String> formationProblem = () -> "is in no cluster yet";
 
     VersionGate(String self, int maxOperations, Scheduler scheduler) {
+        this.self = self;
         this.scheduler = scheduler;
         for (int version = ClusterVersion.SECOND; version <= ClusterVersion.CURRENT; version++) {
             rooms.put(version, new WaitingRoom(self, maxOperations));
@@ -45,6 +50,7 @@ final class VersionGate {
     /** Starts the grace period. Called when the node has become part of its cluster. */
     void opened(long nowNanos) {
         graceEndNanos = nowNanos + GRACE_PERIOD_NANOS;
+        opened = true;
     }
 
     /**
@@ -96,8 +102,8 @@ final class VersionGate {
             if (activated) {
                 completion.success(true);
             } else {
-                completion.failure(
-                        new UnavailableException(Objects.requireNonNullElse(refusal, problem(feature.version()))));
+                String problem = (opened ? "" : "node " + self + " ") + problem(feature.version());
+                completion.failure(new UnavailableException(Objects.requireNonNullElse(refusal, problem)));
             }
         });
     }
@@ -112,11 +118,16 @@ final class VersionGate {
         }
     }
 
-    void expire(long nowNanos) {
+    /** Fails the operations that may wait no longer. {@code unformed} describes a node that is in no cluster yet. */
+    void expire(long nowNanos, Supplier<String> unformed) {
+        formationProblem = unformed;
         rooms.forEach((version, room) -> room.expire(nowNanos, () -> problem(version)));
     }
 
-    private static String problem(int version) {
+    private String problem(int version) {
+        if (!opened) {
+            return formationProblem.get();
+        }
         return "cannot run this operation yet because the operation needs all nodes on "
                 + ClusterVersion.describe(version) + "; upgrade every node, start any nodes that are"
                 + " down, and resume the upgrade if it is on hold";

@@ -72,6 +72,17 @@ class WaitingTest {
     }
 
     @Test
+    void aWaitForAFeatureAdvisesNoUpgradeBeforeTheClusterHasFormed() {
+        node.router.expireWaiting(System.nanoTime(), () -> "no answer yet from [h:1]");
+        CompletableFuture<Boolean> queues =
+                node.store.direct().withTimeout(Duration.ofMillis(5)).whenActive(ClusterFeature.QUEUES);
+
+        assertThatThrownBy(() -> queues.get(10, TimeUnit.SECONDS))
+                .hasCauseInstanceOf(UnavailableException.class)
+                .hasMessageContaining("is in no cluster yet: no answer yet from [h:1]");
+    }
+
+    @Test
     void whatOlderMembersDoNotUnderstandIsNotSentToThem() throws Exception {
         node.openWithOlderMembers();
         CompletableFuture<Long> refused = store.async().increment(KEY, 1, Expiry.after(Duration.ofHours(1)));
