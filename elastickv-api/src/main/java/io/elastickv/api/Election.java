@@ -24,7 +24,7 @@ public interface Election extends AutoCloseable {
     /**
      * Receives a call when this node gains or loses the leadership. Calls of {@code elected} and {@code deposed}
      * alternate. The calls run on the node's threads, one at a time. If a call throws an exception, the node gives up
-     * the leadership.
+     * the leadership. While {@code elected} keeps throwing, the pause before the next candidacy grows to 5 seconds.
      */
     @FunctionalInterface
     interface Listener {

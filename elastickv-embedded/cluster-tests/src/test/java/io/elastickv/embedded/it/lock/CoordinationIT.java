@@ -155,6 +155,20 @@ final class CoordinationIT extends ServicesFixture {
     }
 
     @Test
+    void aCandidateWhoseListenerKeepsThrowingPausesLongerEachTime() throws Exception {
+        BlockingQueue<Long> electedNanos = new LinkedBlockingQueue<>();
+        try (Election failing = node.coordination().elect("failing", fence -> {
+            electedNanos.add(System.nanoTime());
+            throw new IllegalStateException("expected by the test");
+        })) {
+            electedNanos.take();
+            long second = electedNanos.take();
+            // A slow machine can only lengthen the pause.
+            assertThat(Duration.ofNanos(electedNanos.take() - second)).isGreaterThan(Duration.ofMillis(700));
+        }
+    }
+
+    @Test
     void theNextIsElectedWhenTheLeadersNodeIsClosed() throws Exception {
         BlockingQueue<String> events = new LinkedBlockingQueue<>();
         ElastickvNode first = cluster.startClient("first");

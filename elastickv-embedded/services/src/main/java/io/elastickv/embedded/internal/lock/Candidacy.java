@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.common.Futures;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +39,9 @@ final class Candidacy implements Election {
     private volatile @Nullable LockClaim leading;
     private volatile @Nullable Thread listenerThread;
     private volatile boolean closed;
+
+    /** The number of consecutive terms at whose beginning the listener has thrown an exception. */
+    private final AtomicInteger failedTerms = new AtomicInteger();
 
     Candidacy(Grants grants, Wanted wanted, Election.Listener listener, Executor listeners) {
         this.grants = grants;
@@ -79,7 +83,7 @@ final class Candidacy implements Election {
             ended.complete(true);
             return;
         }
-        store.after(Backoff.PATIENT.firstNanos(), this::campaign);
+        store.after(Backoff.PATIENT.nanos(failedTerms.get()), this::campaign);
         abortStep = () -> ended.complete(true);
     }
 
@@ -93,7 +97,10 @@ final class Candidacy implements Election {
         Futures.ignore(claim.over.thenRun(abortStep), "ending a term of leadership");
         listeners.execute(() -> {
             leading = claim;
-            if (!call(() -> listener.elected(fenceOf(claim)))) {
+            if (call(() -> listener.elected(fenceOf(claim)))) {
+                failedTerms.set(0);
+            } else {
+                failedTerms.incrementAndGet();
                 termOver.complete(true);
             }
             Futures.ignore(termOver.thenRunAsync(() -> depose(claim), listeners), "deposing a leader");
