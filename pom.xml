@@ -68,6 +68,7 @@
         <chronicle-map.version>2026.1</chronicle-map.version>
         <chronicle-core.version>2026.3</chronicle-core.version>
         <chronicle-bytes.version>2026.3</chronicle-bytes.version>
+        <jna.version>5.19.1</jna.version>
         <rocksdb.version>11.8.1</rocksdb.version>
         <slf4j.version>2.0.20</slf4j.version>
         <logback.version>1.5.38</logback.version>
@@ -284,6 +285,16 @@
                 <groupId>net.openhft</groupId>
                 <artifactId>chronicle-bytes</artifactId>
                 <version>${chronicle-bytes.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>net.java.dev.jna</groupId>
+                <artifactId>jna</artifactId>
+                <version>${jna.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>net.java.dev.jna</groupId>
+                <artifactId>jna-platform</artifactId>
+                <version>${jna.version}</version>
             </dependency>
             <dependency>
                 <groupId>org.slf4j</groupId>

@@ -54,6 +54,16 @@
             <groupId>net.openhft</groupId>
             <artifactId>chronicle-map</artifactId>
         </dependency>
+        <!-- Chronicle Map asks for JNA 5.5.0, which lacks Apple Silicon and would displace the JNA of other libraries.
+             Managed versions do not reach the application, so these dependencies are direct. -->
+        <dependency>
+            <groupId>net.java.dev.jna</groupId>
+            <artifactId>jna</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>net.java.dev.jna</groupId>
+            <artifactId>jna-platform</artifactId>
+        </dependency>
         <dependency>
             <groupId>org.slf4j</groupId>
             <artifactId>slf4j-api</artifactId>
