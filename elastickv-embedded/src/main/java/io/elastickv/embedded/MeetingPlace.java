@@ -62,7 +62,8 @@ public interface MeetingPlace {
      * they exist. {@link Elastickv#start} waits up to 5 seconds for a connection, and refuses any other database.
      *
      * <p>The meeting place borrows a connection for one statement at a time, and limits each statement to 10 seconds.
-     * The data source determines how long the wait for a connection may take. The connections must lead to the primary
+     * If a HikariCP pool is exhausted, the statement uses a connection of its own, with the pool's settings. Any other
+     * data source determines how long the wait for a connection may take. The connections must lead to the primary
      * server, and the data source must stay open until the node is closed.
      *
      * @param dataSource the source of connections, preferably a pool

@@ -39,15 +39,15 @@ final class SqlStatements {
         void close() throws SQLException;
     }
 
-    private final DataSource dataSource;
+    private final Connections connections;
 
     SqlStatements(DataSource dataSource) {
-        this.dataSource = dataSource;
+        this.connections = new Connections(dataSource);
     }
 
     /** See {@link JdbcMeetingPlace#whyUnsupported}. */
     Optional<String> whyUnsupported() throws SQLException {
-        try (Connection connection = dataSource.getConnection()) {
+        try (Connection connection = connections.open()) {
             SqlDialect.of(connection);
             return Optional.empty();
         } catch (SqlDialect.UnsupportedDatabaseException e) {
@@ -65,10 +65,11 @@ final class SqlStatements {
     }
 
     private <T> T run(String sql, List<?> parameters, Execution<T> execution, boolean needsKey) throws IOException {
-        try (Connection connection = dataSource.getConnection();
+        try (Connection connection = connections.open();
                 Reset timeout = limitNetworkWait(connection);
                 Reset autoCommit = enableAutoCommit(connection)) {
             SqlDialect dialect = SqlDialect.of(connection);
+            connections.inspect(connection);
             try (Reset isolation = preventDirtyReads(connection, dialect)) {
                 if (needsKey && dialect == SqlDialect.H2) {
                     awaitPrimaryKeys(connection);

@@ -202,7 +202,12 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
                 gossip,
                 placement.view(),
                 control,
-                new ReadinessCheck(config.name(), placement.catalog()::state, router, control),
+                new ReadinessCheck(
+                        config.name(),
+                        placement.catalog()::state,
+                        node -> peers.disposableGraceMillis(node, config.disposableGraceMillis()) > 0,
+                        router,
+                        control),
                 lifecycle::failure,
                 this::broadcastStatusSoon,
                 this::deployment);
@@ -303,7 +308,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
 
     private void watchMajorities() {
         if (lifecycle.isOpen() && !router.isHeld() && !config.storageless()) {
-            view.watch().check();
+            view.watch().check(deployment != null && deployment.lacksMeetingPlace());
         } else {
             view.watch().skip();
         }

@@ -94,19 +94,19 @@ public final class NodeServices {
                 new Transactions(plain, coordinators, context.threads().callbacks(), callbacks.functions());
         CallExecutor executor = transactions.executor();
         this.store = plain.with(transactions);
+        Executor threads = callbacks.own();
+        Store background = store.completingOn(threads);
         this.backups = new BackupService(new BackupService.Node(
                 self,
                 context.rpc(),
                 () -> context.router().isHeld() ? null : context.router().table(),
                 context.clusterId(),
-                store,
+                background,
                 context.version(),
                 this::exportable,
                 config.storage().dataDirectory(),
                 config.wallMillis()));
-        this.resolver = new Resolver(store);
-        Executor threads = callbacks.own();
-        Store background = store.completingOn(threads);
+        this.resolver = new Resolver(background);
         this.polls = new ChangePolls(background, callbacks.listening(), context.clusterId());
         this.messages = new NodeMessages(self, store, polls, context.rpc(), threads, callbacks.listening());
         this.maps = new MapServices(
@@ -131,7 +131,7 @@ public final class NodeServices {
                 polls::subscribers,
                 messages::subscribersByTopic);
         store.fullNodes().askForMemoryWith(inventory::memoryOf);
-        this.eviction = new NodeEviction(self, store, context.rpc(), config.wallMillis());
+        this.eviction = new NodeEviction(self, background, context.rpc(), config.wallMillis());
         context.threads().every(NodeEviction.ANNOUNCE_MILLIS, eviction::announce);
         this.statistics = new LocalStatistics(context, this::memory, executor, coordination.waits(), polls);
     }

@@ -99,8 +99,8 @@ class NodeMessagesTest {
         assertThat(first.version()).isEqualTo(ClusterVersion.FIRST);
         assertThat(first.clockMillis()).isEqualTo(NodeStatus.NO_CLOCK);
         assertThat(JoinProtocol.Join.decode(ByteBuffer.wrap(join, 0, join.length - Short.BYTES - 1)))
-                .isEqualTo(
-                        new JoinProtocol.Join("n1", "ab", new PeerAddress("h", 1), "z", ClusterVersion.FIRST, false));
+                .isEqualTo(new JoinProtocol.Join(
+                        "n1", "ab", new PeerAddress("h", 1), "z", ClusterVersion.FIRST, false, false));
         assertThat(JoinProtocol.Join.decode(ByteBuffer.wrap(join)).version()).isEqualTo(ClusterVersion.CURRENT);
     }
 

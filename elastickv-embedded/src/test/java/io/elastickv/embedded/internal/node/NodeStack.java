@@ -475,7 +475,7 @@ public final class NodeStack {
                         false,
                         "",
                         news.catalog.revision(),
-                        Map.of(),
+                        Map.of(Peers.DISPOSABLE, Long.toString(host.disposableGraceMillis())),
                         List.of(),
                         Map.of(),
                         ClusterVersion.CURRENT,
@@ -650,7 +650,8 @@ public final class NodeStack {
                                 "",
                                 Long.MAX_VALUE,
                                 null,
-                                host.disposableGraceMillis()));
+                                host.disposableGraceMillis(),
+                                false));
             }
             return nodes;
         }

@@ -109,7 +109,9 @@ public enum ClusterFeature {
     HYPERLOGLOG(4),
 
     /** Counts that the leader returns together with the reply to a Redis command. */
-    REPLY_COUNTS(4);
+    REPLY_COUNTS(4),
+    /** Replicas on disposable nodes that stay learners until their votes are needed. */
+    STANDBY_LEARNERS(5);
 
     private final int version;
 

@@ -70,8 +70,7 @@ final class HandOverIT {
                     assertThat(cluster.directoryOf(node.name()).resolve("wal")).doesNotExist());
 
             // The successor's clock is behind, and its first call arrives before the restore.
-            ElastickvNode next = cluster.start(
-                    builder -> cluster.shiftClock(builder.requestTimeout(PATIENCE), Duration.ofHours(-1)));
+            ElastickvNode next = cluster.start(builder -> cluster.shiftClock(builder, Duration.ofHours(-1)));
             assertThat(next.store().get(KEY).map(VersionedValue::value)).contains(Bytes.utf8("value"));
             assertThat(next.store().get(KEY).orElseThrow().version()).isGreaterThan(version);
             assertThat(next.map("written", Codecs.utf8(), Codecs.utf8()).size())
@@ -92,8 +91,10 @@ final class HandOverIT {
                 load.awaitProgress();
                 ElastickvNode newcomer = cluster.startReady(1).get(0);
                 assertThat(newcomer.cluster().shards())
-                        .allSatisfy(shard -> assertThat(shard.replicas()).contains(newcomer.name()));
+                        .allSatisfy(shard -> assertThat(shard.replicas()).doesNotContain(newcomer.name()));
                 cluster.stop(List.of(old.get(1)));
+                assertThat(staying.cluster().shards())
+                        .allSatisfy(shard -> assertThat(shard.replicas()).contains(newcomer.name()));
                 load.awaitProgress();
 
                 cluster.blind(staying);
@@ -146,7 +147,7 @@ final class HandOverIT {
             ElastickvNode staying = cluster.startReady(1).get(0);
             Callable<Boolean> isMember = () -> staying.cluster().nodes().stream()
                     .anyMatch(node -> node.member() && node.name().equals(name));
-            await().during(Duration.ofSeconds(31)).atMost(PATIENCE).until(isMember);
+            await().during(Duration.ofSeconds(3)).atMost(PATIENCE).until(isMember);
 
             staying.admin().drainNode(name, PATIENCE);
 

@@ -14,6 +14,7 @@ import io.elastickv.api.NodeInfo;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.DisposableCluster;
 import io.elastickv.embedded.Elastickv;
+import io.elastickv.embedded.MeetingPlace;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -175,6 +176,32 @@ final class InstanceLossIT {
                     .until(() -> !cluster.events(nodes.get(1), ClusterEvent.NodeFailed.class)
                             .isEmpty());
             assertThat(survivor.store().get(KEY).map(VersionedValue::value)).contains(AFTER);
+        }
+    }
+
+    @Test
+    void aRunningClusterOutlivesTheRestoreOfAnOldDump() throws IOException {
+        try (DisposableCluster cluster =
+                new DisposableCluster(root, builder -> builder.shards(1).generateSharedSecret())) {
+            cluster.startReady(1).get(0).store().put(KEY, BEFORE);
+            cluster.stop(cluster.running());
+            String dump = cluster.record();
+            ElastickvNode running = cluster.startReady(1).get(0);
+            running.store().put(KEY, AFTER);
+
+            MeetingPlace place = cluster.place();
+            await().until(() ->
+                    place.compareAndSet("cluster", place.read("cluster").orElseThrow(), dump));
+
+            await().atMost(PATIENCE)
+                    .until(() -> cluster.record()
+                                    .lines()
+                                    .filter(line -> line.startsWith("backup="))
+                                    .count()
+                            == 2);
+            assertThat(cluster.startReady(1).get(0).store().get(KEY).map(VersionedValue::value))
+                    .contains(AFTER);
+            assertThat(cluster.record()).contains("losses=0");
         }
     }
 

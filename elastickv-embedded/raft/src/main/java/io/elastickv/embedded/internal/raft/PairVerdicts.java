@@ -6,8 +6,10 @@ import io.elastickv.embedded.internal.raft.core.model.Pair;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -88,6 +90,39 @@ public final class PairVerdicts {
                 && pair.version() <= won.version()
                 && pair.version() >= won.version() - VERSION_LAG
                 && (pair.changing() || (!won.changing() && won.members().containsAll(pair.members())));
+    }
+
+    /** Returns the pair of each group, as the winner described it. */
+    public Map<Long, Pair> byGroup() {
+        return Collections.unmodifiableMap(winners);
+    }
+
+    /**
+     * Adds the verdicts that were stored earlier, unless they have since been replaced by the rules of {@link #claim}.
+     * The result differs from these verdicts only if the meeting place has lost a write.
+     */
+    public PairVerdicts withEarlier(PairVerdicts earlier) {
+        SortedMap<Long, Pair> next = new TreeMap<>(earlier.winners);
+        winners.forEach((group, won) -> next.merge(group, won, (old, own) -> mayReplace(own, old) ? own : old));
+        return new PairVerdicts(next);
+    }
+
+    /** Returns the members that have won a pair here which their partner had already won in {@code earlier}. */
+    public List<String> secondWinners(PairVerdicts earlier) {
+        List<String> second = new ArrayList<>();
+        winners.forEach((group, won) -> {
+            Pair first = earlier.winners.get(group);
+            if (first != null && !mayReplace(won, first) && !mayReplace(first, won)) {
+                second.add(won.self());
+            }
+        });
+        return second;
+    }
+
+    private static boolean mayReplace(Pair later, Pair earlier) {
+        return later.self().equals(earlier.self())
+                ? later.version() >= earlier.version()
+                : later.version() > earlier.version() + VERSION_LAG;
     }
 
     /**

@@ -74,6 +74,12 @@ public final class Store {
     private final long timeoutNanos;
     private final @Nullable AcrossSlots acrossSlots;
     private final Requests requests;
+
+    /**
+     * Whether a blocking call first waits for a starting node. A timeout that the caller has chosen includes that wait.
+     */
+    private final boolean awaitsStartup;
+
     private final BlockingStore blocking = new BlockingStore(this);
     private final AsyncStore async = new AsyncStore(this);
 
@@ -85,7 +91,7 @@ public final class Store {
      * @param timeout the time limit of each call
      */
     public Store(Router router, CallbackBatcher callbacks, Duration timeout) {
-        this(router, callbacks::add, Timeouts.nanos(timeout), null, new Requests(router, false));
+        this(router, callbacks::add, Timeouts.nanos(timeout), null, new Requests(router, false), true);
     }
 
     private Store(
@@ -93,17 +99,19 @@ public final class Store {
             Executor callbacks,
             long timeoutNanos,
             @Nullable AcrossSlots acrossSlots,
-            Requests requests) {
+            Requests requests,
+            boolean awaitsStartup) {
         this.router = router;
         this.callbacks = callbacks;
         this.timeoutNanos = timeoutNanos;
         this.acrossSlots = acrossSlots;
         this.requests = requests;
+        this.awaitsStartup = awaitsStartup;
     }
 
     /** Returns a store that also offers the operations that span slots. */
     public Store with(AcrossSlots operations) {
-        return new Store(router, callbacks, timeoutNanos, operations, requests);
+        return new Store(router, callbacks, timeoutNanos, operations, requests, awaitsStartup);
     }
 
     /**
@@ -111,17 +119,17 @@ public final class Store {
      * requests wait instead of being rejected.
      */
     public Store patient() {
-        return new Store(router, callbacks, timeoutNanos, acrossSlots, requests.patient());
+        return new Store(router, callbacks, timeoutNanos, acrossSlots, requests.patient(), awaitsStartup);
     }
 
     /** Returns a store whose writes are not refused when the memory of a node is full. */
     public Store evenIfFull() {
-        return new Store(router, callbacks, timeoutNanos, acrossSlots, requests.evenIfFull());
+        return new Store(router, callbacks, timeoutNanos, acrossSlots, requests.evenIfFull(), awaitsStartup);
     }
 
     /** Returns a store for restoring a backup while {@link Router#hold} makes all other callers wait. */
     public Store evenIfHeld() {
-        return new Store(router, callbacks, timeoutNanos, acrossSlots, requests.evenIfHeld());
+        return new Store(router, callbacks, timeoutNanos, acrossSlots, requests.evenIfHeld(), false);
     }
 
     public FullNodes fullNodes() {
@@ -149,7 +157,7 @@ public final class Store {
     }
 
     public Store withTimeout(Duration timeout) {
-        return new Store(router, callbacks, Timeouts.nanos(timeout), acrossSlots, requests);
+        return new Store(router, callbacks, Timeouts.nanos(timeout), acrossSlots, requests, false);
     }
 
     /** Returns the time of the node's monotonic clock, to which all deadlines refer. */
@@ -188,7 +196,7 @@ public final class Store {
      * step of a call that is already in progress.
      */
     public Store until(long deadlineNanos) {
-        return new Store(router, callbacks, Math.max(0, deadlineNanos - nanoTime()), acrossSlots, requests);
+        return new Store(router, callbacks, Math.max(0, deadlineNanos - nanoTime()), acrossSlots, requests, false);
     }
 
     /**
@@ -200,7 +208,7 @@ public final class Store {
     }
 
     public Store completingOn(Executor executor) {
-        return new Store(router, executor, timeoutNanos, acrossSlots, requests);
+        return new Store(router, executor, timeoutNanos, acrossSlots, requests, awaitsStartup);
     }
 
     /**
@@ -238,9 +246,10 @@ public final class Store {
      */
     public <T> T await(boolean changes, Function<Store, CompletableFuture<T>> call) {
         CallerThread.checkMayBlock();
+        awaitStartup();
         CallerThread caller = new CallerThread(router.scheduler().newCallerQueue());
         return caller.await(
-                call.apply(new Store(router, caller, timeoutNanos, acrossSlots, requests.patient())), changes);
+                call.apply(new Store(router, caller, timeoutNanos, acrossSlots, requests.patient(), false)), changes);
     }
 
     /**
@@ -375,7 +384,14 @@ public final class Store {
 
     /** Starts a call that waits for capacity if the node has too many operations in flight. */
     <T extends @Nullable Object> void startPatiently(Call<T> call, Completion<T> completion) {
+        awaitStartup();
         call.start(requests.patient(), deadlineNanos(), completion);
+    }
+
+    private void awaitStartup() {
+        if (awaitsStartup) {
+            router.gate().awaitStartup();
+        }
     }
 
     /** Starts a call with this store's timeout. */

@@ -37,6 +37,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -402,6 +403,18 @@ public final class Router implements Routes {
         } catch (InterruptedException e) {
             // The shards eventually expire the sessions on their own.
             Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Makes the blocking calls to the selected shards fail at once, and ends that state for all other shards. */
+    public void shedCallers(IntPredicate shards, String reason) {
+        RouteTable routes = table;
+        for (ShardRoute route : routes == null ? List.<ShardRoute>of() : routes.shards()) {
+            ShardClient client = route.client();
+            String own = shards.test(route.id()) ? reason : null;
+            if (client != null) {
+                client.loop().executeUnlessEnded(() -> client.shedCallers(own));
+            }
         }
     }
 

@@ -53,6 +53,7 @@ public final class ShardClient implements EventLoop.Ticker {
     private final RoutingFailures failures;
     private boolean retired;
     private boolean closed;
+    private @Nullable String shedding;
     private volatile boolean left;
 
     ShardClient(
@@ -128,9 +129,31 @@ public final class ShardClient implements EventLoop.Ticker {
         } else if (retired && operation.slot == ShardOperation.NO_SLOT) {
             finish(operation);
             operation.fail(new UnavailableException(failures.where() + ": the shard has been removed"));
+        } else if (operation.patient && shedding != null) {
+            shed(operation, shedding);
         } else {
             attempt(operation);
         }
+    }
+
+    /**
+     * Fails the current and future operations for which a thread is waiting, until the reason is null again. Must be
+     * called on the event loop.
+     */
+    void shedCallers(@Nullable String reason) {
+        shedding = reason;
+        for (ShardOperation operation : pending.all()) {
+            if (reason != null && operation.patient && !operation.done && operation.holder == this) {
+                shed(operation, reason);
+            }
+        }
+    }
+
+    private void shed(ShardOperation operation, String reason) {
+        boolean maybeApplied =
+                operation instanceof ShardOperation.Write write && (write.maybeApplied || write.attemptPending);
+        finish(operation);
+        operation.fail(RoutingFailures.of(maybeApplied, failures.where() + ": " + reason));
     }
 
     /** Makes one attempt of an operation that this client holds. Must be called on the event loop. */

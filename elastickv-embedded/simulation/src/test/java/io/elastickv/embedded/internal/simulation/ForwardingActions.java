@@ -22,6 +22,11 @@ class ForwardingActions implements Actions {
     }
 
     @Override
+    public Answer addLearner(int shard, String node) {
+        return real.addLearner(shard, node);
+    }
+
+    @Override
     public Answer removeReplica(int shard, String node, int leastVoters) {
         return real.removeReplica(shard, node, leastVoters);
     }

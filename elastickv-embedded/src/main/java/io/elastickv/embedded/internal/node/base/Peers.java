@@ -20,6 +20,9 @@ public final class Peers {
     /** The attribute with which a disposable node announces how long it may be unreachable, in milliseconds. */
     public static final String DISPOSABLE = "elastickv.disposable";
 
+    /** The attribute of a disposable node that has found a running cluster in its meeting place when it started. */
+    public static final String LATECOMER = "elastickv.latecomer";
+
     private final String self;
     private final Set<String> reachable = ConcurrentHashMap.newKeySet();
     /** The nodes in {@link #reachable} that are shutting down. */
@@ -31,6 +34,7 @@ public final class Peers {
     private final Map<String, Long> heardMillis = new ConcurrentHashMap<>();
     private final LongSupplier wallMillis;
     private volatile @Nullable ClusterLayout layout;
+    private volatile boolean latecomer;
 
     public Peers(String self, LongSupplier wallMillis) {
         this.self = self;
@@ -132,6 +136,19 @@ public final class Peers {
         } catch (NumberFormatException e) {
             return 0;
         }
+    }
+
+    /** Returns whether a node has the attribute {@link #LATECOMER}. */
+    public boolean isLatecomer(String node) {
+        NodeStatus status = statuses.get(node);
+        return node.equals(self)
+                ? latecomer
+                : status != null && status.attributes().containsKey(LATECOMER);
+    }
+
+    /** Records that the local node has the attribute {@link #LATECOMER}. */
+    public void markAsLatecomer() {
+        latecomer = true;
     }
 
     /** Returns the zone that {@code node} reported, or null if the node has not sent a status. */

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * example, a group of three voters needs two votes. Promoting first would give the group four voters, which need three
  * votes. Removing first also takes the vote away from the lost member as early as possible.
  *
- * <p>Learners are temporary: each learner is promoted to a voter once it has caught up. A group has a learner only
- * while a lost member is being replaced or {@code addReplica} is running.
+ * <p>A learner is promoted to a voter once it has caught up. A learner on a disposable node stands by instead, until
+ * the placement driver asks for a voter on that node.
  *
  * <p>A learner can lose its data directory too. The leader then adds a second learner on the same node, and afterwards
  * removes the first learner.
@@ -72,6 +72,7 @@ final class ChangePlanner {
      * @param reachable the nodes that are reachable and use their current data directory, including this node
      * @param progress the replication progress of the other members, by member ID
      * @param heard the members that have responded recently, including the leader
+     * @param standby the nodes whose learners must not be promoted
      */
     record LeaderView(
             Configuration configuration,
@@ -79,7 +80,8 @@ final class ChangePlanner {
             Map<String, String> directories,
             Set<String> reachable,
             Map<String, PeerProgress> progress,
-            Set<String> heard) {
+            Set<String> heard,
+            Set<String> standby) {
 
         boolean isLost(String member) {
             String directory = directories.get(MemberId.node(member));
@@ -130,13 +132,13 @@ final class ChangePlanner {
     private ChangePlanner() {}
 
     /** Returns whether {@link #repair} may find work to do for this configuration. */
-    static boolean needsRepair(Configuration configuration, Map<String, String> directories) {
-        if (!configuration.learners().isEmpty()) {
+    static boolean needsRepair(Configuration configuration, Map<String, String> directories, Set<String> standby) {
+        if (configuration.learners().stream().anyMatch(learner -> !standby.contains(MemberId.node(learner)))) {
             return true;
         }
-        for (String voter : configuration.voters()) {
-            String directory = directories.get(MemberId.node(voter));
-            if (directory != null && !ShardMembers.isIn(voter, directory)) {
+        for (String member : configuration.members()) {
+            String directory = directories.get(MemberId.node(member));
+            if (directory != null && !ShardMembers.isIn(member, directory)) {
                 return true;
             }
         }
@@ -154,7 +156,12 @@ final class ChangePlanner {
             if (!observations.isLost(learner)) {
                 if (observations.hasCaughtUp(learner)) {
                     String lost = observations.memberOn(node, configuration.voters(), true);
-                    return new Change(lost != null ? new MemberChange.Remove(lost) : new MemberChange.Promote(learner));
+                    if (lost != null) {
+                        return new Change(new MemberChange.Remove(lost));
+                    }
+                    if (!observations.standby().contains(node)) {
+                        return new Change(new MemberChange.Promote(learner));
+                    }
                 }
             } else if (observations.isAlone(learner)) {
                 // This learner's data directory was lost, so create a new replica on the same node. Remove the old
@@ -209,7 +216,7 @@ final class ChangePlanner {
         return unmade;
     }
 
-    /** Returns the next step towards adding a voting replica on {@code node}. */
+    /** Returns the next step towards adding a voter on {@code node}, or a learner if the node stands by. */
     static Step add(LeaderView observations, String node) {
         Configuration configuration = observations.configuration();
         if (!observations.directories().containsKey(node)) {
@@ -221,6 +228,12 @@ final class ChangePlanner {
                     : new Answer(false, false, "the promotion of the new replica to a voter is being committed");
         }
         String learner = observations.memberOn(node, configuration.learners(), false);
+        if (learner != null
+                && observations.standby().contains(node)
+                && observations.committed()
+                && observations.hasCaughtUp(learner)) {
+            return new Answer(true, false, "there is a non-voting replica on node " + node);
+        }
         if (learner != null) {
             PeerProgress peer = observations.progress().get(learner);
             return new Answer(

@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * conditions:
  *
  * <ul>
- *   <li>The replica is a voter.
+ *   <li>The replica is a voter, or is meant to stay a learner.
  *   <li>The replica has responded to the leader since the polling began.
  *   <li>The replica has caught up to the leader's last log index, as reported in the leader's first response to the
  *       readiness check.
@@ -30,7 +31,11 @@ final class GroupHealth {
     private final String name;
     private final int wanted;
     private final boolean everywhere;
-    private final boolean permanentLearners;
+
+    /** Tests whether a learner on the given node may stay a learner. */
+    private final Predicate<String> staysLearner;
+
+    private final int leastVoters;
     private long firstIndex = -1;
     private List<ReplicaInfo> replicas = List.of();
     private Duration asked = Duration.ZERO;
@@ -42,21 +47,23 @@ final class GroupHealth {
      * @param name the group's name, for messages
      * @param wanted the number of replicas that the group should have
      * @param everywhere whether every node should have a replica
+     * @param staysLearner tests whether a learner on the given node is as good as a voter
      */
-    GroupHealth(String name, int wanted, boolean everywhere) {
-        this(name, wanted, everywhere, false);
+    GroupHealth(String name, int wanted, boolean everywhere, Predicate<String> staysLearner) {
+        this.name = name;
+        this.wanted = wanted;
+        this.everywhere = everywhere;
+        this.staysLearner = staysLearner;
+        this.leastVoters = Math.min(2, wanted);
     }
 
     /** Returns a tracker for a group whose learners may never become voters. */
     static GroupHealth withPermanentLearners(String name, boolean everywhere) {
-        return new GroupHealth(name, 1, everywhere, true);
+        return new GroupHealth(name, 1, everywhere, node -> true);
     }
 
-    private GroupHealth(String name, int wanted, boolean everywhere, boolean permanentLearners) {
-        this.permanentLearners = permanentLearners;
-        this.name = name;
-        this.wanted = wanted;
-        this.everywhere = everywhere;
+    private boolean hasItsRole(ReplicaInfo replica) {
+        return replica.voter() || (voters() >= leastVoters && staysLearner.test(replica.node()));
     }
 
     /**
@@ -83,8 +90,7 @@ final class GroupHealth {
         Set<String> now = new HashSet<>();
         Set<String> incomplete = new HashSet<>();
         for (ReplicaInfo replica : answer) {
-            boolean whole =
-                    isHeard(replica) && (replica.voter() || permanentLearners) && replica.matchIndex() >= firstIndex;
+            boolean whole = isHeard(replica) && hasItsRole(replica) && replica.matchIndex() >= firstIndex;
             (whole ? now : incomplete).add(replica.node());
         }
         // While a node rebuilds a replica that it has lost, the group lists both the lost replica and the new one as
@@ -141,7 +147,7 @@ final class GroupHealth {
             return name + ": no leader answers";
         }
         if (replicas.stream()
-                .noneMatch(replica -> replica.node().equals(node) && (replica.voter() || !permanentLearners))) {
+                .noneMatch(replica -> replica.node().equals(node) && (replica.voter() || !hasItsRole(replica)))) {
             return null;
         }
         long left = replicas.stream()
@@ -168,9 +174,7 @@ final class GroupHealth {
             if (!complete.contains(node)) {
                 String how = !isHeard(replica)
                         ? "does not answer"
-                        : (replica.voter() || permanentLearners) && replica.matchIndex() > 0
-                                ? "is catching up"
-                                : "is being created";
+                        : hasItsRole(replica) && replica.matchIndex() > 0 ? "is catching up" : "is being created";
                 incomplete.add("the replica on " + node + " " + how);
             }
         });

@@ -20,6 +20,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -56,9 +58,14 @@ public final class ReadinessCheck {
      */
     private final Set<Integer> complete = ConcurrentHashMap.newKeySet();
 
-    /** Creates a check of the groups that the catalog lists. */
-    public ReadinessCheck(String self, Supplier<CatalogState> catalog, Router router, ControlClient control) {
-        this(self, router, control, storageless -> groups(catalog.get(), storageless));
+    /** Creates a check of the groups that the catalog lists. {@code disposable} tests the name of a node. */
+    public ReadinessCheck(
+            String self,
+            Supplier<CatalogState> catalog,
+            Predicate<String> disposable,
+            Router router,
+            ControlClient control) {
+        this(self, router, control, storageless -> groups(catalog, disposable, storageless));
     }
 
     /**
@@ -149,7 +156,11 @@ public final class ReadinessCheck {
         }
     }
 
-    private static Map<Integer, GroupHealth> groups(CatalogState known, boolean storageless) {
+    private static Map<Integer, GroupHealth> groups(
+            Supplier<CatalogState> catalog, Predicate<String> disposable, boolean storageless) {
+        CatalogState known = catalog.get();
+        IntFunction<Predicate<String>> standsBy =
+                group -> disposable.and(node -> !catalog.get().isAdding(group, node));
         if (known.revision() == 0) {
             return Map.of();
         }
@@ -165,11 +176,17 @@ public final class ReadinessCheck {
         known.shards()
                 .keySet()
                 .forEach(shard -> groups.put(
-                        shard, new GroupHealth(GroupName.of(shard), wanted, isRepaired && wanted == staying)));
+                        shard,
+                        new GroupHealth(
+                                GroupName.of(shard), wanted, isRepaired && wanted == staying, standsBy.apply(shard))));
         int ofCatalog = Catalog.replicas(staying);
         groups.put(
                 Catalog.GROUP,
-                new GroupHealth(GroupName.of(Catalog.GROUP), ofCatalog, isRepaired && ofCatalog == staying));
+                new GroupHealth(
+                        GroupName.of(Catalog.GROUP),
+                        ofCatalog,
+                        isRepaired && ofCatalog == staying,
+                        standsBy.apply(Catalog.GROUP)));
         return groups;
     }
 

@@ -131,13 +131,14 @@ public final class ReplicaChanges {
     public void repair() {
         int pass = passes.getAndIncrement();
         Map<String, String> directories = directories();
+        Set<String> standby = standby(directories, "");
         for (ShardHost host : shards.values()) {
             ReplicaStatus status = host.group().status();
             if (status.role() == Role.LEADER
-                    && ChangePlanner.needsRepair(status.committedConfiguration(), directories)) {
+                    && ChangePlanner.needsRepair(status.committedConfiguration(), directories, standby)) {
                 onLoop(host, () -> {
                     if (leads(host)) {
-                        take(host, ChangePlanner.repair(observations(host)));
+                        take(host, ChangePlanner.repair(observations(host, "")));
                     }
                 });
             }
@@ -153,7 +154,7 @@ public final class ReplicaChanges {
     private void makeMissing(ShardHost host, int turn) {
         if (leads(host)) {
             List<ChangePlanner.Make> unmade = ChangePlanner.missingSinceSplit(
-                    observations(host), host.origin().members());
+                    observations(host, ""), host.origin().members());
             if (!unmade.isEmpty()) {
                 make(host, unmade.get(turn % unmade.size()));
             }
@@ -172,7 +173,8 @@ public final class ReplicaChanges {
                 answer.accept(Answer.noLeader(""));
                 return;
             }
-            ChangePlanner.LeaderView observations = observations(host);
+            ChangePlanner.LeaderView observations =
+                    observations(host, request.add() && !request.learner() ? request.node() : "");
             ChangePlanner.Step step = request.add()
                     ? ChangePlanner.add(observations, request.node())
                     : ChangePlanner.remove(observations, request.node(), request.leastVoters());
@@ -258,7 +260,14 @@ public final class ReplicaChanges {
         return directories;
     }
 
-    private ChangePlanner.LeaderView observations(ShardHost host) {
+    /** Returns the nodes whose learners stand by. A node that has sent no status yet may be disposable too. */
+    private Set<String> standby(Map<String, String> directories, String wantedAsVoter) {
+        Set<String> standby = new HashSet<>(directories.keySet());
+        standby.removeIf(node -> node.equals(wantedAsVoter) || peers.disposableGraceMillis(node, 1) == 0);
+        return standby;
+    }
+
+    private ChangePlanner.LeaderView observations(ShardHost host, String wantedAsVoter) {
         ReplicaGroup group = host.group();
         Map<String, String> directories = directories();
         Set<String> reachable = new HashSet<>();
@@ -279,7 +288,8 @@ public final class ReplicaChanges {
         Configuration inEffect = group.configuration();
         boolean committed =
                 inEffect.version() == group.status().committedConfiguration().version();
-        return new ChangePlanner.LeaderView(inEffect, committed, directories, reachable, progress, heard);
+        return new ChangePlanner.LeaderView(
+                inEffect, committed, directories, reachable, progress, heard, standby(directories, wantedAsVoter));
     }
 
     private void take(ShardHost host, ChangePlanner.Step step) {

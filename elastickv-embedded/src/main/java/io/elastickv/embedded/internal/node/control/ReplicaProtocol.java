@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  *                          | split origin, empty for a shard that has existed since the cluster formed
  *                          | committed configuration, in the remaining bytes
  *   response             made u8 | the key of the node's replica, or the reason why there is no replica
- * change, to the leader  shard i32 | kind u8 (1 add, 2 remove, 3 remove if enough voters remain) | node
+ * change, to the leader  shard i32 | kind u8 (1 add, 2 remove, 3 remove if enough voters remain,
+ *                          4 add a learner, which needs cluster version 5) | node
  *                          | for kind 3, which needs cluster version 3: the number of voters that must remain u8
  *   response             state u8 | text
  * </pre>
@@ -96,19 +97,20 @@ public final class ReplicaProtocol {
      * @param add true to add a replica on {@code node}, false to remove the replica there
      * @param leastVoters the leader refuses to remove a voter if fewer voters would remain. The value 0 sets no limit,
      *     and is the only value that nodes can decode before cluster version 3.
+     * @param learner whether the added replica stays a learner
      */
-    public record Change(int shard, boolean add, String node, int leastVoters) {
+    public record Change(int shard, boolean add, String node, int leastVoters, boolean learner) {
 
         /** Creates a request without a limit on the remaining voters. */
         public Change(int shard, boolean add, String node) {
-            this(shard, add, node, 0);
+            this(shard, add, node, 0, false);
         }
 
         byte[] encode() {
             return ByteWriter.encode(out -> {
                 out.putInt(shard);
                 boolean limited = !add && leastVoters > 0;
-                out.putByte(add ? 1 : limited ? 3 : 2);
+                out.putByte(learner ? 4 : add ? 1 : limited ? 3 : 2);
                 out.putText(node);
                 if (limited) {
                     out.putByte(leastVoters);
@@ -121,7 +123,7 @@ public final class ReplicaProtocol {
             return ByteReader.decode("message about replicas", buffer, in -> {
                 int shard = in.getInt();
                 int what = in.getByte();
-                if (what < 1 || what > 3) {
+                if (what < 1 || what > 4) {
                     throw new IllegalArgumentException("unknown kind of replica change: " + what);
                 }
                 String node = in.getText();
@@ -129,7 +131,7 @@ public final class ReplicaProtocol {
                 if (what == 3 && leastVoters < 1) {
                     throw new IllegalArgumentException("invalid number of remaining voters: " + leastVoters);
                 }
-                return new Change(shard, what == 1, node, leastVoters);
+                return new Change(shard, what == 1 || what == 4, node, leastVoters, what == 4);
             });
         }
     }

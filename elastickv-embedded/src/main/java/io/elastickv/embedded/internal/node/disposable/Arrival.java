@@ -39,6 +39,7 @@ final class Arrival {
     private long floorMillis;
     private volatile boolean restoring;
     private volatile boolean restored;
+    private boolean blocked;
 
     /** The backups whose newest one is a final backup that could not be loaded. */
     private volatile @Nullable List<Backup> damaged;
@@ -61,6 +62,16 @@ final class Arrival {
     /** Describes why the node is not in a cluster yet. */
     String problem() {
         return problem;
+    }
+
+    /** Returns whether the node cannot enter a cluster without an operator. */
+    boolean isBlocked() {
+        return blocked;
+    }
+
+    private void reportBlocked(@Nullable String reason) {
+        blocked = reason != null;
+        node.reportBlocked(reason);
     }
 
     /** Returns whether the node may be waiting for instances that are gone. */
@@ -102,10 +113,10 @@ final class Arrival {
                         ? ". Another instance has this name; unless it has crashed, remove the name setting"
                         : "");
         if (!standing.present().isEmpty()) {
-            node.reportBlocked(null);
+            reportBlocked(null);
         } else if (isAllLost(seen) && !seen.accepted && !around.settings().acceptsLoss()) {
             problem = allLost(seen);
-            node.reportBlocked(problem);
+            reportBlocked(problem);
         } else if (isAllLost(seen)) {
             records.update(record -> {
                 if (record.isRunning(seen.cluster) && isAllLost(record)) {
@@ -129,7 +140,7 @@ final class Arrival {
 
     private void claim(ClusterRecord seen) throws IOException {
         node.stopJoining();
-        node.reportBlocked(null);
+        reportBlocked(null);
         problem = seen.founder.isEmpty()
                 ? "the node is waiting for the previous cluster to end"
                 : "another instance is founding the cluster";
@@ -167,7 +178,7 @@ final class Arrival {
             continueWithoutFinalBackup(seen);
         } else if (!restoring) {
             restoring = true;
-            node.reportBlocked(null);
+            reportBlocked(null);
             problem = "the node is founding the cluster" + (seen.backups.isEmpty() ? "" : " from its last backup");
             long floor = floorMillis;
             around.jobs().execute(() -> restore(seen, floor));
@@ -179,7 +190,7 @@ final class Arrival {
                 + BackupRotation.remainingCopy(seen.backups.subList(0, seen.backups.size() - 1));
         if (!seen.accepted && !around.settings().acceptsLoss()) {
             problem = loss;
-            node.reportBlocked(loss);
+            reportBlocked(loss);
             return;
         }
         records.update(record -> {

@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.State;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.Standing;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,7 +71,10 @@ final class Attendance {
     @Nullable
     String dismissal(ClusterRecord record, Standing standing) {
         if (standing.cluster().isEmpty()) {
-            return null;
+            Supplier<String> secret = around.settings().generatedSecret();
+            return secret == null || record.secret.isEmpty() || record.secret.equals(secret.get())
+                    ? null
+                    : "the secret in the meeting place has changed since this node started. Restart this instance";
         }
         if (record.isRunning(standing.cluster())) {
             boolean declaredLost =

@@ -36,6 +36,10 @@ final class BackupRotation {
     private final RecordStore records;
     private final long soonNanos;
     private volatile boolean writing;
+
+    /** Whether the record has asked for a backup that this node has not completed yet. */
+    private volatile boolean owed;
+
     private volatile long notBeforeNanos;
 
     BackupRotation(Surroundings around, RecordStore records) {
@@ -61,14 +65,15 @@ final class BackupRotation {
                 || !standing.leadsCatalog()
                 || !standing.hasMajorities()
                 || standing.draining().contains(around.name())
-                || around.nanos() - notBeforeNanos < 0
                 || !isDue(record, servingNanos)) {
             return;
         }
+        owed |= record.isBackupDue();
         writing = true;
         around.jobs().execute(() -> {
             try {
                 writeScheduled(standing.cluster());
+                owed = false;
             } catch (IOException | RuntimeException | Error e) {
                 if (!around.node().hasEnded()) {
                     LOG.warn("node {} could not write a backup, and tries again soon: {}", around.name(), e.toString());
@@ -81,8 +86,14 @@ final class BackupRotation {
     }
 
     private boolean isDue(ClusterRecord record, long servingNanos) {
-        if (record.backups.isEmpty()) {
-            return servingNanos >= soonNanos;
+        if (record.isBackupDue() && !record.isSealed()) {
+            return true;
+        }
+        if (around.nanos() - notBeforeNanos < 0) {
+            return false;
+        }
+        if (owed || record.backups.isEmpty()) {
+            return owed || servingNanos >= soonNanos;
         }
         long takenMillis = record.backups.get(record.backups.size() - 1).takenMillis();
         // A backup from the future stems from a wrong clock, and must not postpone the next backup indefinitely.

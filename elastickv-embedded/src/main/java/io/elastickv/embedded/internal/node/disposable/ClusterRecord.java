@@ -20,6 +20,12 @@ final class ClusterRecord {
     /** The end of the name of a final backup. */
     static final String FINAL_SUFFIX = "-final";
 
+    /** The start of a value of {@link #upload} that asks for a new backup. No stream has such a name. */
+    private static final String BACKUP_DUE = "due-";
+
+    /** Release 0.3.0 rejects unknown fields, so the progress of a roll call is stored as one of its answers. */
+    private static final String WATCHED = "watched:";
+
     private static final String KIND = "elastickv-cluster";
     private static final String HEADER = KIND + " 1";
     private static final int MAX_FORMER_CLUSTERS = 32;
@@ -83,6 +89,9 @@ final class ClusterRecord {
     /** The instances that have answered the roll call. */
     final Set<String> answered = new TreeSet<>();
 
+    /** For how long the roll call has at least been open, as measured by the instances that have watched it. */
+    long watchedSeconds;
+
     /** Whether an operator has accepted the loss that is pending. */
     boolean accepted;
 
@@ -102,6 +111,32 @@ final class ClusterRecord {
         return upload.endsWith(FINAL_SUFFIX);
     }
 
+    boolean isBackupDue() {
+        return upload.startsWith(BACKUP_DUE);
+    }
+
+    /** Returns whether old clusters may have been dropped from {@link #former}. */
+    boolean isFormerFull() {
+        return former.size() >= MAX_FORMER_CLUSTERS;
+    }
+
+    /** Takes over the running cluster of another record, except for the backups, and asks for a new backup. */
+    void reinstate(ClusterRecord known) {
+        former.clear();
+        former.addAll(known.former);
+        start(known.cluster);
+        revision = Math.max(revision, known.revision);
+        highMillis = Math.max(highMillis, known.highMillis);
+        instances.clear();
+        instances.putAll(known.instances);
+        verdicts = known.verdicts;
+        upload = BACKUP_DUE + revision + (known.isSealed() ? FINAL_SUFFIX : "");
+        lost.addAll(known.lost);
+        losses = known.losses;
+        lastLoss = known.lastLoss;
+        secret = known.secret;
+    }
+
     List<Instance> members() {
         return instances.values().stream().filter(Instance::member).toList();
     }
@@ -117,11 +152,13 @@ final class ClusterRecord {
     void openRollCall() {
         rollCall = revision + 1;
         answered.clear();
+        watchedSeconds = 0;
     }
 
     void closeRollCall() {
         rollCall = 0;
         answered.clear();
+        watchedSeconds = 0;
     }
 
     void addFormer(String clusterId) {
@@ -187,6 +224,9 @@ final class ClusterRecord {
         lines.add("complete=" + complete);
         lines.add("rollCall=" + rollCall);
         answered.forEach(id -> lines.add("answered=" + id));
+        if (watchedSeconds > 0) {
+            lines.add("answered=" + WATCHED + watchedSeconds);
+        }
         lines.add("accepted=" + accepted);
         lost.forEach(name -> lines.add("lost=" + name));
         lines.add("losses=" + losses);
@@ -257,7 +297,13 @@ final class ClusterRecord {
             case "upload" -> upload = value;
             case "complete" -> complete = Boolean.parseBoolean(value);
             case "rollCall" -> rollCall = Long.parseLong(value);
-            case "answered" -> answered.add(value);
+            case "answered" -> {
+                if (value.startsWith(WATCHED)) {
+                    watchedSeconds = Integer.parseInt(value.substring(WATCHED.length()));
+                } else {
+                    answered.add(value);
+                }
+            }
             case "accepted" -> accepted = Boolean.parseBoolean(value);
             case "lost" -> lost.add(value);
             case "losses" -> losses = Long.parseLong(value);

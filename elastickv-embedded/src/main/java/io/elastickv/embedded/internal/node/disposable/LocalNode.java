@@ -99,6 +99,13 @@ interface LocalNode {
      */
     void join(String cluster);
 
+    /**
+     * Records that the record lists this node. The members then look for the node in their own record.
+     *
+     * @param latecomer whether the cluster was already running when this node first read the record
+     */
+    void listed(boolean latecomer);
+
     /** Suspends the attempts to join. */
     void stopJoining();
 
@@ -124,6 +131,9 @@ interface LocalNode {
     /** Lets a replica continue without its partner, as soon as that is safe. */
     void outlive(int group, Pair pair);
 
+    /** Returns whether the local replica is the partner in a verdict, and knows no later configuration. */
+    boolean isStillLoserOf(int group, Pair verdict);
+
     /** See {@link io.elastickv.api.ClusterView#lostMajorities}. */
     List<LostMajority> lostMajorities(Set<String> lost);
 
@@ -132,6 +142,9 @@ interface LocalNode {
 
     /** Makes one attempt to start the drain of a member. */
     void drain(String member);
+
+    /** Returns whether a drain of this node may have begun before the node was restarted with its directory. */
+    boolean mayHaveOldDrain();
 
     /** Makes one attempt to cancel the drain of this node. */
     void stay();

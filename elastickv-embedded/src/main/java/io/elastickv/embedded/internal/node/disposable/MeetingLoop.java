@@ -28,9 +28,6 @@ final class MeetingLoop {
     /** The time between two looks in a healthy cluster. */
     private static final long CALM_NANOS = 2_000_000_000L;
 
-    /** For this long after a restart, a drain of this node is taken for the remainder of an interrupted stop. */
-    private static final long RESUME_NANOS = 30_000_000_000L;
-
     private final Surroundings around;
     private final LocalNode node;
     private final boolean disposable;
@@ -43,16 +40,17 @@ final class MeetingLoop {
     private final LossRecovery recovery;
     private final BackupRotation backups;
     private final HandOver handOver;
+    private final StartupProgress startup;
     private final OncePerInterval warnings = new OncePerInterval(Duration.ofMinutes(1));
     private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
     private final long startNanos;
-    private final boolean resumed;
 
     /** The names of all nodes that have been members since the last look, by ID. */
     private final Map<String, String> witnessed = new ConcurrentHashMap<>();
 
     private long lookedNanos;
     private boolean cleanedUp;
+    private volatile long answeredNanos;
     private volatile @Nullable ClusterRecord last;
     private volatile boolean clusterIsSealed;
     private volatile boolean closing;
@@ -81,7 +79,9 @@ final class MeetingLoop {
         this.backups = new BackupRotation(around, records);
         this.handOver = new HandOver(around, backups);
         this.startNanos = around.nanos();
-        this.resumed = resumed;
+        this.startup = new StartupProgress(around, this::mayServe);
+        this.answeredNanos = startNanos;
+        records.inspectWith(new RecordRepair(around, records));
     }
 
     void start() {
@@ -106,6 +106,20 @@ final class MeetingLoop {
 
     HandOver handOver() {
         return handOver;
+    }
+
+    StartupProgress startup() {
+        return startup;
+    }
+
+    /** Returns whether a recent look at the record has succeeded. */
+    boolean reachesMeetingPlace() {
+        return around.nanos() - answeredNanos < 2 * CALM_NANOS;
+    }
+
+    /** Returns whether the node may not serve until it has read the record again. */
+    boolean isFenced() {
+        return !fence.isOpen();
     }
 
     String problem() {
@@ -217,6 +231,7 @@ final class MeetingLoop {
             boolean inTrouble = standing.isInCluster() ? !standing.hasMajorities() : arrival.isInTrouble(record);
             rollCall.maintain(records, record, standing, inTrouble);
             act(record, standing);
+            startup.looked(record, arrival.isBlocked());
         }
         if (standing.isInCluster()) {
             backups.step(record, standing, around.nanos() - startNanos);
@@ -255,6 +270,10 @@ final class MeetingLoop {
             return null;
         }
         attendance.looked(record, last == null);
+        if (last == null && disposable) {
+            node.listed(record.state == State.RUNNING && standing.cluster().isEmpty());
+        }
+        answeredNanos = around.nanos();
         last = record;
         witnessed.keySet().retainAll(standing.members().values());
         checkSeal(standing);
@@ -300,9 +319,8 @@ final class MeetingLoop {
     }
 
     private boolean wasInterruptedWhileStopping(Standing standing) {
-        return resumed
-                && !closing
-                && around.nanos() - startNanos < RESUME_NANOS
+        return !closing
+                && node.mayHaveOldDrain()
                 && standing.draining().contains(around.name())
                 && (!standing.isAllDraining() || standing.members().size() == 1);
     }

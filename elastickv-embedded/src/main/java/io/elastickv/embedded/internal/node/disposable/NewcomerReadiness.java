@@ -17,8 +17,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a new disposable node from being ready until the node votes in all groups that the planner gives it. The
- * platform stops an old instance as soon as the new one is ready. Thread-safe.
+ * Keeps a new disposable node from being ready until the node has all replicas that the planner gives it. The platform
+ * stops an old instance as soon as the new one is ready. Thread-safe.
  */
 final class NewcomerReadiness {
 
@@ -76,16 +76,22 @@ final class NewcomerReadiness {
         if (active <= 3) {
             wanted.add(Catalog.GROUP);
         }
-        wanted.removeIf(this::votesIn);
+        wanted.removeIf(group -> holds(group, catalog));
         return wanted.isEmpty()
                 ? null
                 : "the node is still taking its replicas of "
                         + wanted.stream().map(GroupName::of).toList();
     }
 
-    private boolean votesIn(int group) {
+    private boolean holds(int group, CatalogState catalog) {
         ShardHost host = node.context().hosts().get(group);
         Configuration committed = node.membership().members().of(group);
-        return host != null && committed != null && committed.isVoter(host.member());
+        if (host == null || committed == null || !committed.contains(host.member())) {
+            return false;
+        }
+        int leastVoters = Math.min(2, catalog.settings().replicationFactor());
+        return committed.isVoter(host.member())
+                || (committed.voters().size() >= leastVoters
+                        && !catalog.isAdding(group, node.context().config().name()));
     }
 }

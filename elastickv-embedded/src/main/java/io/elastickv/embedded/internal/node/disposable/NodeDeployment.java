@@ -46,6 +46,7 @@ public final class NodeDeployment {
     private final RunningNode node;
     private final ExecutorService jobs;
     private final @Nullable MeetingLoop loop;
+    private final @Nullable CallerShedding shedding;
     private final HandOver handOver;
     private final NewcomerReadiness readiness;
     private final OncePerInterval sizeWarnings = new OncePerInterval(Duration.ofHours(1));
@@ -66,24 +67,30 @@ public final class NodeDeployment {
         Surroundings around = new Surroundings(node, settings, Waiting.REAL, config.wallMillis(), jobs);
         MeetingPlace place = settings.meetingPlace();
         NodeConfig.Contacts contacts = config.network().contacts();
-        this.loop = place == null
+        RecordStore records = place == null
+                ? null
+                : new RecordStore(
+                        place,
+                        jobs,
+                        Waiting.REAL,
+                        config.wallMillis(),
+                        UUID.randomUUID().toString());
+        this.loop = records == null
                 ? null
                 : new MeetingLoop(
                         around,
-                        new RecordStore(
-                                place,
-                                jobs,
-                                Waiting.REAL,
-                                config.wallMillis(),
-                                UUID.randomUUID().toString()),
+                        records,
                         NodeDirectory.hasCluster(directory()),
                         contacts.discovery() != null || !contacts.listed().isEmpty());
+        this.shedding = records == null || loop == null ? null : new CallerShedding(access, records, loop);
+        access.placement().checkJoinsWith(new JoinCheck(access.context(), records));
         this.handOver = loop == null ? new HandOver(around, null) : loop.handOver();
         if (settings.disposable()) {
             access.gossip().attributes().put(Peers.DISPOSABLE, Long.toString(config.disposableGraceMillis()));
         }
         if (settings.disposable() && loop != null) {
             access.context().router().gate().openWhile(loop::mayServe);
+            access.context().router().gate().delayCallsWhile(loop.startup()::isProgressing);
         }
     }
 
@@ -106,12 +113,26 @@ public final class NodeDeployment {
             loop.start();
         }
         if (settings.disposable() && loop != null) {
-            threads.everyEvenIfBlocked(TICK_MILLIS, false, loop::tick);
+            threads.everyEvenIfBlocked(TICK_MILLIS, false, this::tick);
         }
         if (settings.disposable()) {
             threads.every(SIZE_CHECK_MILLIS, this::warnIfTooLarge);
             threads.every(SWEEP_MILLIS, this::sweepDirectories);
         }
+    }
+
+    private void tick() {
+        MeetingLoop meeting = Objects.requireNonNull(loop);
+        meeting.tick();
+        Objects.requireNonNull(shedding).tick();
+        if (meeting.startup().isOver()) {
+            access.context().router().gate().delayCallsWhile(null);
+        }
+    }
+
+    /** Returns whether the node needs its meeting place in order to continue after a loss, but does not reach it. */
+    public boolean lacksMeetingPlace() {
+        return settings.disposable() && loop != null && !loop.reachesMeetingPlace();
     }
 
     private void sweepDirectories() {
@@ -142,7 +163,8 @@ public final class NodeDeployment {
 
     /** Describes why a node that meets its cluster in the meeting place has not entered it yet. */
     public String problem() {
-        return loop == null ? "" : loop.problem();
+        String joining = access.membership().layout() == null ? access.entry().joinProblem() : null;
+        return loop == null ? "" : loop.problem() + (joining == null ? "" : "; " + joining);
     }
 
     /** Returns why a disposable node is not ready, or null if nothing that concerns this class is missing. */
@@ -154,8 +176,9 @@ public final class NodeDeployment {
         if (outage != null) {
             return outage;
         }
-        if (loop != null && access.context().router().isHeld()) {
-            return loop.problem();
+        if (loop != null
+                && (access.context().router().isHeld() || access.membership().layout() == null)) {
+            return problem();
         }
         if (loop != null && !loop.mayServe()) {
             return "the node must reach its meeting place before it serves";

@@ -21,6 +21,10 @@ final class PairArbiter {
 
     private static final Logger LOG = LoggerFactory.getLogger(PairArbiter.class);
     private static final long PATIENCE_NANOS = 1_500_000_000L;
+
+    /** A node that reaches less than half of the members lets the larger side of a partition claim first. */
+    private static final long MINORITY_PATIENCE_NANOS = 2_500_000_000L;
+
     private static final long STUCK_NANOS = 5_000_000_000L;
 
     private final Surroundings around;
@@ -45,7 +49,10 @@ final class PairArbiter {
                 .map(Pair::partner)
                 .filter(partner -> !isPresent(partner, standing))
                 .toList();
-        Set<String> lost = absences.lasting(absent, PATIENCE_NANOS, around.nanos());
+        boolean isMinority =
+                2 * standing.members(true).size() < standing.members().size();
+        Set<String> lost =
+                absences.lasting(absent, isMinority ? MINORITY_PATIENCE_NANOS : PATIENCE_NANOS, around.nanos());
         // A partner that has committed its own removal may have deleted its replica before this voter learned of that.
         Set<Map.Entry<Integer, Pair>> stuck = changes.lasting(
                 pairs.entrySet().stream()
@@ -85,7 +92,10 @@ final class PairArbiter {
     }
 
     /** Claims all verdicts or none, so that the two sides of a partition do not each win some of the groups. */
-    private static void claim(ClusterRecord record, Map<Integer, Pair> pairs) {
+    private void claim(ClusterRecord record, Map<Integer, Pair> pairs) {
+        if (hasLostToAPartner(record.verdicts, pairs)) {
+            return;
+        }
         PairVerdicts verdicts = record.verdicts;
         for (Map.Entry<Integer, Pair> entry : pairs.entrySet()) {
             Pair pair = entry.getValue();
@@ -97,6 +107,16 @@ final class PairArbiter {
             }
         }
         record.verdicts = verdicts;
+    }
+
+    /** A verdict also decides the groups that its winner has not claimed yet, until the loser has seen the outcome. */
+    private boolean hasLostToAPartner(PairVerdicts verdicts, Map<Integer, Pair> pairs) {
+        List<String> partners = pairs.values().stream()
+                .map(pair -> MemberId.node(pair.partner()))
+                .toList();
+        return verdicts.byGroup().entrySet().stream()
+                .anyMatch(won -> partners.contains(MemberId.node(won.getValue().self()))
+                        && around.node().isStillLoserOf(won.getKey().intValue(), won.getValue()));
     }
 
     private static boolean followsRule(String member, ClusterRecord record) {

@@ -6,9 +6,11 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -29,6 +31,15 @@ final class RecordStore {
     /** The number of calls that may run at once. The limit keeps a meeting place that hangs from using up threads. */
     private static final int MAX_CALLS = 8;
 
+    private static final long STALL_NANOS = 1_000_000_000L;
+
+    /** Compares each record that is read with the newest record that the store has seen before. */
+    interface Inspection {
+
+        /** May change {@code found}, which is then written. */
+        void inspect(ClusterRecord known, ClusterRecord found) throws IOException;
+    }
+
     private final MeetingPlace place;
     private final Executor executor;
     private final Waiting waiting;
@@ -36,6 +47,12 @@ final class RecordStore {
     private final String writer;
     private final Semaphore calls = new Semaphore(MAX_CALLS);
     private final AtomicLong writes = new AtomicLong();
+
+    /** The start times of the calls in progress. */
+    private final Queue<Long> callNanos = new ConcurrentLinkedQueue<>();
+
+    private volatile Inspection inspection = (known, found) -> {};
+    private volatile ClusterRecord newest = new ClusterRecord();
 
     /**
      * Creates a store.
@@ -70,6 +87,16 @@ final class RecordStore {
         return place;
     }
 
+    void inspectWith(Inspection check) {
+        inspection = check;
+    }
+
+    /** Returns whether a call has been waiting for a while, for example for a connection from a pool. */
+    boolean isStalled() {
+        Long oldest = callNanos.peek();
+        return oldest != null && waiting.nanos() - oldest >= STALL_NANOS;
+    }
+
     ClusterRecord read() throws IOException {
         return update(record -> {});
     }
@@ -81,24 +108,34 @@ final class RecordStore {
      */
     ClusterRecord update(Consumer<ClusterRecord> change) throws IOException {
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+            ClusterRecord known = newest;
             MeetingPlace.Entry entry = call(() -> place.read(NAME)).orElse(null);
             ClusterRecord record = entry == null ? new ClusterRecord() : ClusterRecord.parse(entry.text());
             List<String> before = record.content();
+            inspection.inspect(known, record);
             change.accept(record);
             if (record.content().equals(before)) {
-                return record;
+                return remember(known, record);
             }
             record.revision++;
             record.highMillis = Math.max(record.highMillis, wallMillis.getAsLong());
             String text = record.toText(writer + "-" + writes.incrementAndGet());
             if (call(() -> place.compareAndSet(NAME, entry, text))) {
-                return record;
+                return remember(known, record);
             }
         }
         throw new IOException("the cluster's record changed during each of " + MAX_ATTEMPTS + " attempts to write it");
     }
 
-    private <T> T call(Callable<T> call) throws IOException {
+    /** Keeps the record as the newest one, unless another thread has seen a later record in the meantime. */
+    private synchronized ClusterRecord remember(ClusterRecord known, ClusterRecord record) {
+        if (newest.revision == known.revision || record.revision > newest.revision) {
+            newest = record;
+        }
+        return record;
+    }
+
+    <T> T call(Callable<T> call) throws IOException {
         return call(call, CALL_NANOS);
     }
 
@@ -111,11 +148,14 @@ final class RecordStore {
         boolean started = false;
         try {
             executor.execute(() -> {
+                Long beganNanos = waiting.nanos();
                 try {
+                    callNanos.add(beganNanos);
                     result.complete(Objects.requireNonNull(call.call(), "the meeting place returned null"));
                 } catch (Throwable e) { // The meeting place may be application code.
                     result.completeExceptionally(e);
                 } finally {
+                    callNanos.remove(beganNanos);
                     calls.release();
                 }
             });

@@ -6,11 +6,15 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Finds out which instances are gone. A node in trouble opens a roll call in the record, and every instance that reads
  * the record answers there. An instance that has not answered after {@link #DURATION_NANOS} has not read the record
  * since the roll call was opened, so its {@link Fence} has closed. Used only by the thread of the {@link MeetingLoop}.
+ *
+ * <p>An application that needs the cluster in order to start may crash before a roll call has ended. A young node
+ * therefore notes in the record how long the roll call has lasted, and the next process continues from there.
  */
 final class RollCall {
 
@@ -19,10 +23,19 @@ final class RollCall {
     /** How long a node waits for its trouble to pass before the node opens a roll call. */
     private static final long PATIENCE_NANOS = 5_000_000_000L;
 
+    /** The patience of a young node that reaches no other node. */
+    private static final long SHORT_PATIENCE_NANOS = 1_000_000_000L;
+
+    /** How long a node must watch a roll call itself, so that it reaches the instances that cannot answer there. */
+    private static final long OWN_WATCH_NANOS = 2_000_000_000L;
+
+    private static final long YOUNG_NANOS = 30_000_000_000L;
+
     /** The most that the time between two looks counts. The others cannot answer while the meeting place is down. */
     private static final long MAX_STEP_NANOS = 3_000_000_000L;
 
     private final Surroundings around;
+    private final long startNanos;
     private final Durations<Boolean> trouble = new Durations<>();
 
     /** The nodes that this node has reached at some time during the roll call. */
@@ -31,25 +44,34 @@ final class RollCall {
     private long number;
     private long lookedNanos;
 
-    /** For how long this node has watched the roll call. */
+    /** For how long this node or its predecessors have watched the roll call. */
     private long watchedNanos;
+
+    private long ownWatchNanos;
 
     RollCall(Surroundings around) {
         this.around = around;
+        this.startNanos = around.nanos();
     }
 
     /** Opens, repeats or closes the roll call as necessary. */
     void maintain(RecordStore records, ClusterRecord seen, Standing standing, boolean inTrouble) throws IOException {
         long now = around.nanos();
-        watchedNanos += Math.min(now - lookedNanos, MAX_STEP_NANOS);
+        long stepNanos = Math.min(now - lookedNanos, MAX_STEP_NANOS);
+        watchedNanos += stepNanos;
+        ownWatchNanos += stepNanos;
         lookedNanos = now;
         if (seen.rollCall != number) {
             number = seen.rollCall;
             watchedNanos = 0;
+            ownWatchNanos = 0;
             reached.clear();
         }
+        watchedNanos = Math.max(watchedNanos, TimeUnit.SECONDS.toNanos(seen.watchedSeconds));
         reached.addAll(standing.connected());
-        boolean calls = trouble.lasting(Set.of(inTrouble), PATIENCE_NANOS, now).contains(true);
+        boolean young = now - startNanos < YOUNG_NANOS;
+        long patienceNanos = young && standing.connected().isEmpty() ? SHORT_PATIENCE_NANOS : PATIENCE_NANOS;
+        boolean calls = trouble.lasting(Set.of(inTrouble), patienceNanos, now).contains(true);
         // An instance may crash after it has answered, so a roll call is repeated for as long as the trouble lasts.
         boolean opens = calls && (number == 0 || watchedNanos >= 2 * DURATION_NANOS);
         boolean closes = !inTrouble && number != 0 && watchedNanos >= 3 * DURATION_NANOS;
@@ -61,12 +83,28 @@ final class RollCall {
                     record.closeRollCall();
                 }
             });
+        } else if (young && inTrouble && number != 0) {
+            noteProgress(records, seen);
+        }
+    }
+
+    private void noteProgress(RecordStore records, ClusterRecord seen) throws IOException {
+        long seconds = TimeUnit.NANOSECONDS.toSeconds(watchedNanos);
+        if (seconds > seen.watchedSeconds) {
+            records.update(record -> {
+                if (record.rollCall == number) {
+                    record.watchedSeconds = Math.max(record.watchedSeconds, seconds);
+                }
+            });
         }
     }
 
     /** Returns whether the record's roll call has lasted long enough. */
     boolean hasEnded(ClusterRecord record) {
-        return number != 0 && record.rollCall == number && watchedNanos >= DURATION_NANOS;
+        return number != 0
+                && record.rollCall == number
+                && watchedNanos >= DURATION_NANOS
+                && ownWatchNanos >= OWN_WATCH_NANOS;
     }
 
     /** Returns the instances that are gone. The result is empty until the roll call has ended. */

@@ -169,6 +169,15 @@ final class RunningNode implements LocalNode {
     }
 
     @Override
+    public void listed(boolean latecomer) {
+        node.entry().markAsListed();
+        if (latecomer) {
+            peers.markAsLatecomer();
+            node.gossip().attributes().put(Peers.LATECOMER, "true");
+        }
+    }
+
+    @Override
     public void stopJoining() {
         aimAt(null);
     }
@@ -295,6 +304,14 @@ final class RunningNode implements LocalNode {
     }
 
     @Override
+    public boolean isStillLoserOf(int group, Pair verdict) {
+        ShardHost host = context.hosts().get(group);
+        return host != null
+                && host.member().equals(verdict.partner())
+                && host.group().status().committedConfiguration().version() <= verdict.version();
+    }
+
+    @Override
     public List<LostMajority> lostMajorities(Set<String> lost) {
         return node.majorities().find(lost, System.nanoTime() + RECOVERY_TIMEOUT.toNanos());
     }
@@ -307,6 +324,11 @@ final class RunningNode implements LocalNode {
     @Override
     public void drain(String member) {
         node.placement().view().requestDrain(member, true);
+    }
+
+    @Override
+    public boolean mayHaveOldDrain() {
+        return node.placement().mayHaveOldDrain();
     }
 
     @Override

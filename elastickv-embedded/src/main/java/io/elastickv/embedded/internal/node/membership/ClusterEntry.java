@@ -57,6 +57,7 @@ public final class ClusterEntry {
     private volatile @Nullable Formation formation;
     private volatile @Nullable Joining joining;
     private volatile @Nullable ClusterSearch search;
+    private volatile boolean listed;
 
     /** Registers the handler for hello requests. */
     public ClusterEntry(NodeContext context, Membership membership) {
@@ -256,6 +257,17 @@ public final class ClusterEntry {
         joinThrough(() -> discoveredAnd(members).others(), layout -> !hasLeft(layout), joined, refused);
     }
 
+    /** Records that this node has entered itself in its meeting place, where the members must then find it. */
+    public void markAsListed() {
+        listed = true;
+    }
+
+    /** Returns the outcome of the latest join request, or null if the node has not asked to join. */
+    public @Nullable String joinProblem() {
+        Joining attempt = joining;
+        return attempt == null ? null : attempt.problem();
+    }
+
     /** Joins a cluster through the nodes at changing addresses, provided that {@code wanted} accepts the cluster. */
     public void joinThrough(
             Supplier<List<PeerAddress>> addresses,
@@ -263,13 +275,14 @@ public final class ClusterEntry {
             Consumer<ClusterLayout> joined,
             Consumer<String> refused) {
         Joining attempt = new Joining(
-                new JoinProtocol.Join(
+                () -> new JoinProtocol.Join(
                         config.name(),
                         Objects.requireNonNull(directory).nodeId(),
                         channel.localAddress(),
                         config.placement().zone(),
                         ClusterVersion.CURRENT,
-                        contacts.discovery() != null || config.deployment().disposable()),
+                        contacts.discovery() != null || config.deployment().disposable(),
+                        listed && membership.layout() == null),
                 addresses,
                 wanted.negate(),
                 channel.rpc()::call,

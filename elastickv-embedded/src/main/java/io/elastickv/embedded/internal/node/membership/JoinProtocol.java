@@ -17,7 +17,7 @@ import java.util.List;
  *
  * <pre>
  * join        version u8 = 1 | name | nodeId | address | zone | highest supported cluster version u16, 1 if absent
- *               | uses discovery u8, 0 if absent
+ *               | uses discovery u8, 0 if absent | is listed in a meeting place u8, absent if 0
  *   response  state u8 | UTF-8 in the remaining bytes: the layout that includes the node, or why it was not admitted
  * </pre>
  */
@@ -33,15 +33,23 @@ public final class JoinProtocol {
      *
      * @param discovers whether the node finds its peers through a discovery function. If so, the cluster cannot
      *     identify the node by its address
+     * @param listed whether the node has entered itself in the record of its meeting place
      */
-    public record Join(String name, String nodeId, PeerAddress address, String zone, int version, boolean discovers) {
+    public record Join(
+            String name,
+            String nodeId,
+            PeerAddress address,
+            String zone,
+            int version,
+            boolean discovers,
+            boolean listed) {
 
         /**
          * Creates the join request of a node that supports the current cluster version and does not use a discovery
          * mechanism to find its peers.
          */
         public Join(String name, String nodeId, PeerAddress address, String zone) {
-            this(name, nodeId, address, zone, ClusterVersion.CURRENT, false);
+            this(name, nodeId, address, zone, ClusterVersion.CURRENT, false, false);
         }
 
         public byte[] encode() {
@@ -53,6 +61,9 @@ public final class JoinProtocol {
                 out.putText(zone);
                 out.putShort(this.version);
                 out.putBoolean(discovers);
+                if (listed) {
+                    out.putBoolean(true);
+                }
             });
         }
 
@@ -70,6 +81,7 @@ public final class JoinProtocol {
                         PeerAddress.parse(in.getText()),
                         in.getText(),
                         in.hasRemaining() ? in.getShort() : ClusterVersion.FIRST,
+                        in.hasRemaining() && in.getBoolean(),
                         in.hasRemaining() && in.getBoolean());
             });
         }

@@ -28,7 +28,7 @@ final class Joining {
     private static final Logger LOG = LoggerFactory.getLogger(Joining.class);
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
 
-    private final Join self;
+    private final Supplier<Join> self;
     private final Supplier<List<PeerAddress>> addresses;
     private final Predicate<ClusterLayout> left;
     private final Formation.Questions questions;
@@ -41,14 +41,14 @@ final class Joining {
     private final OncePerInterval reports = OncePerInterval.delayed(Duration.ofSeconds(5), System.nanoTime());
 
     /**
-     * Creates a join attempt that sends the request {@code self}.
+     * Creates a join attempt that sends the requests that {@code self} supplies.
      *
      * @param left tests whether this node has left the given cluster, which it then does not enter again
      * @param joined receives the layout that includes this node, on a transport thread
      * @param refused receives the reason why the node was not admitted, on a transport thread
      */
     Joining(
-            Join self,
+            Supplier<Join> self,
             Supplier<List<PeerAddress>> addresses,
             Predicate<ClusterLayout> left,
             Formation.Questions questions,
@@ -73,7 +73,7 @@ final class Joining {
         synchronized (this) {
             long now = System.nanoTime();
             if (!done && reports.tryAcquire(now)) {
-                LOG.info("node {} has not joined a cluster yet: {}", self.name(), problem);
+                LOG.info("node {} has not joined a cluster yet: {}", self.get().name(), problem);
             }
             if (done || asking || members.isEmpty()) {
                 return !done;
@@ -81,7 +81,7 @@ final class Joining {
             asking = true;
             address = members.get(next++ % members.size());
         }
-        questions.ask(address, RpcMethods.JOIN, self.encode(), TIMEOUT_NANOS, new RpcCallback() {
+        questions.ask(address, RpcMethods.JOIN, self.get().encode(), TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
                 try {
@@ -122,7 +122,7 @@ final class Joining {
     private synchronized void again(String why) {
         asking = false;
         problem = why;
-        LOG.debug("node {}: not joined yet: {}", self.name(), why);
+        LOG.debug("node {}: not joined yet: {}", self.get().name(), why);
     }
 
     private synchronized boolean finish() {

@@ -54,6 +54,11 @@ public final class MajorityWatch {
     private long wholeNanos = System.nanoTime();
     private long checkedNanos = wholeNanos;
     private boolean blocked;
+
+    /** The earliest time at which to advise accepting a loss. */
+    private long adviceNanos = wholeNanos;
+
+    private boolean advised;
     private @Nullable String problem;
     private String loss = "";
 
@@ -93,26 +98,41 @@ public final class MajorityWatch {
         return directory != null && ShardMembers.isIn(voter, directory);
     }
 
-    /** Must be called every {@link #CHECK_MILLIS} while the node is in a cluster. */
-    public synchronized void check() {
+    /**
+     * Must be called every {@link #CHECK_MILLIS} while the node is in a cluster.
+     *
+     * @param lacksMeetingPlace whether the node cannot tell yet if anything is lost, because the meeting place is
+     *     silent
+     */
+    public synchronized void check(boolean lacksMeetingPlace) {
         Map<Integer, List<String>> missing = missing();
         long now = System.nanoTime();
         if (now - checkedNanos > STALL_NANOS) {
             wholeNanos = now; // This process was stalled, so the silence of the others proves nothing.
         }
         checkedNanos = now;
+        long delayNanos = config.deployment().disposable() ? DISPOSABLE_DELAY_NANOS : DELAY_NANOS;
+        if (lacksMeetingPlace) {
+            adviceNanos = now + delayNanos;
+        }
         if (missing.isEmpty()) {
             wholeNanos = now;
             clear();
-        } else if (problem == null
-                && now - wholeNanos >= (config.deployment().disposable() ? DISPOSABLE_DELAY_NANOS : DELAY_NANOS)) {
+        } else if (now - wholeNanos >= delayNanos && !advised) {
             Set<String> nodes = new TreeSet<>();
             missing.values().forEach(nodes::addAll);
-            raise(
-                    "the cluster has lost the majority of " + missing.size() + " of its "
-                            + membership.members().all().size() + " Raft groups, because " + nodes
-                            + " are unreachable or have lost their data",
-                    "Requests fail until these nodes return. If they are gone for good, " + wayOut(nodes));
+            String what = "the cluster has lost the majority of " + missing.size() + " of its "
+                    + membership.members().all().size() + " Raft groups, because " + nodes
+                    + " are unreachable or have lost their data";
+            if (now - adviceNanos >= 0) {
+                advised = true;
+                raise(what, "Requests fail until these nodes return. If they are gone for good, " + wayOut(nodes));
+            } else if (problem == null && lacksMeetingPlace) {
+                raise(
+                        what,
+                        "The meeting place does not answer either. Restore the access to it first, because the"
+                                + " survivor of two instances then continues with all data");
+            }
         }
     }
 
@@ -169,6 +189,7 @@ public final class MajorityWatch {
     }
 
     private void clear() {
+        advised = false;
         if (problem != null) {
             problem = null;
             Path directory = config.storage().dataDirectory();

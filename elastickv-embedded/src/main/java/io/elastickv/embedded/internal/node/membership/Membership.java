@@ -64,6 +64,7 @@ public final class Membership implements Greeting.Members {
     private static final long SETTLE_NANOS = 1_500_000_000L;
 
     private final String self;
+    private final boolean disposable;
     private final @Nullable NodeDirectory directory;
     private final @Nullable LocalReplicas replicas;
     private final @Nullable MemoryReservations reservations;
@@ -118,6 +119,7 @@ public final class Membership implements Greeting.Members {
                 },
                 config.wallMillis(),
                 refused);
+        this.disposable = config.deployment().disposable();
         this.changes = new ReplicaChanges(
                 self,
                 shards,
@@ -448,7 +450,8 @@ public final class Membership implements Greeting.Members {
         members.all().forEach((group, configuration) -> {
             boolean isRebuilt = configuration.members().stream()
                     .filter(member -> MemberId.node(member).equals(self))
-                    .allMatch(member -> configuration.isVoter(member) && ShardMembers.isIn(member, directory.nodeId()));
+                    .allMatch(member -> (disposable || configuration.isVoter(member))
+                            && ShardMembers.isIn(member, directory.nodeId()));
             if (!isRebuilt) {
                 missing.add(GroupName.of(group));
             }

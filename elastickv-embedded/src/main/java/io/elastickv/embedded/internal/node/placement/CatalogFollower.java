@@ -29,7 +29,7 @@ import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,19 +50,17 @@ public final class CatalogFollower implements CatalogMirror.Listener {
     private final Peers peers;
     private final Map<Integer, ShardHost> hosts;
     private final EventDispatcher events;
-    private final BiConsumer<Boolean, CatalogState> released;
+    private final Consumer<Boolean> released;
     private volatile @Nullable CatalogFile file;
     private long savedRevision;
 
     /**
      * Creates a follower.
      *
-     * @param released called when the cluster has removed this node, provided that the node stores data. The first
-     *     argument is true if the node was removed at the end of a drain, after all its replicas had moved away. The
-     *     second argument is the last known catalog before the removal.
+     * @param released called when the cluster has removed this node, provided that the node stores data. The argument
+     *     is true if the node was removed at the end of a drain, after all its replicas had moved away.
      */
-    CatalogFollower(
-            NodeContext context, String self, Membership membership, BiConsumer<Boolean, CatalogState> released) {
+    CatalogFollower(NodeContext context, String self, Membership membership, Consumer<Boolean> released) {
         this.self = self;
         this.membership = membership;
         this.router = context.router();
@@ -231,7 +229,7 @@ public final class CatalogFollower implements CatalogMirror.Listener {
         // unnoticed.
         Member was = earlier == null ? null : earlier.member(self).orElse(null);
         if (was != null && layout.member(self).isEmpty()) {
-            released.accept(after.hasReleased(self, was.since()), before);
+            released.accept(after.hasReleased(self, was.since()));
         }
     }
 

@@ -87,9 +87,14 @@ public final class ClusterActions implements Actions {
     }
 
     @Override
+    public Answer addLearner(int shard, String node) {
+        return change(shard, new ReplicaProtocol.Change(shard, true, node, 0, true));
+    }
+
+    @Override
     public Answer removeReplica(int shard, String node, int leastVoters) {
         int limit = version.isActive(ClusterFeature.GUARDED_REMOVALS) ? leastVoters : 0;
-        return change(shard, new ReplicaProtocol.Change(shard, false, node, limit));
+        return change(shard, new ReplicaProtocol.Change(shard, false, node, limit, false));
     }
 
     private Answer change(int shard, ReplicaProtocol.Change change) {

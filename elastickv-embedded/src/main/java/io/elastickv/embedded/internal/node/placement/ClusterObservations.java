@@ -142,7 +142,8 @@ final class ClusterObservations implements Observations {
                                 reportedZone == null ? "" : reportedZone,
                                 router.fullNodes().contains(name) ? 0 : reports.freeBytes(name),
                                 movedTo(member),
-                                peers.disposableGraceMillis(name, disposableGraceMillis)));
+                                peers.disposableGraceMillis(name, disposableGraceMillis),
+                                peers.isLatecomer(name)));
             }
         }
         return nodes;

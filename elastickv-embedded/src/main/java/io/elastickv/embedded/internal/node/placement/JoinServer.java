@@ -17,6 +17,7 @@ import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Answers join requests on any member, by forwarding them to the catalog's leader. Thread-safe. */
 final class JoinServer {
@@ -35,8 +36,25 @@ final class JoinServer {
         this.blocking = blocking;
     }
 
-    /** Handles a join request. Returns immediately, and passes the response to {@code answer} later. */
-    void answer(Join join, Consumer<Answer> answer) {
+    /**
+     * Handles a join request. Returns immediately, and passes the response to {@code answer} later.
+     *
+     * @param check decides whether a node that is not a member may join; may block
+     */
+    void answer(Join join, Function<Join, Answer> check, Consumer<Answer> answer) {
+        blocking.execute(() -> {
+            ClusterLayout known = membership.layout();
+            boolean isNew = known != null && !join.nodeId().equals(known.nodeIdOf(join.name()));
+            Answer checked = isNew ? check.apply(join) : Answer.DONE;
+            if (checked.isDone()) {
+                greet(join, answer);
+            } else {
+                answer.accept(checked);
+            }
+        });
+    }
+
+    private void greet(Join join, Consumer<Answer> answer) {
         // The joining node may be a member that has lost its data directory and returns with an empty one.
         // Membership.greet handles that case, but takes a Hello message. So build a Hello from the join request, and
         // call greet before answering.

@@ -16,6 +16,7 @@ import io.elastickv.embedded.internal.node.membership.JoinProtocol;
 import io.elastickv.embedded.internal.node.membership.Membership;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
@@ -25,6 +26,7 @@ import io.elastickv.embedded.internal.placement.load.LoadReporter;
 import io.elastickv.embedded.internal.placement.load.LoadTable;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.routing.Router;
+import io.elastickv.embedded.internal.routing.table.ShardRoute;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
 import java.nio.file.Path;
 import java.util.Map;
@@ -32,6 +34,7 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,13 +58,12 @@ public final class NodePlacement implements AutoCloseable {
     private static final long SAVE_MILLIS = 5000;
     private static final long FOLLOW_MILLIS = 200;
 
-    /** A drain that begins this long after a restart is not the previous process's, even if the clocks differ. */
-    private static final long RESUME_MILLIS = 30_000;
+    /** A drain that the previous process has requested shows in a catalog with a leader within this time. */
+    private static final long CONFIRM_NANOS = 2_000_000_000L;
 
     private final String self;
     private final Runnable rejoin;
-    private final boolean resumedDisposable;
-    private final long startMillis;
+    private final NodeContext context;
     private final @Nullable NodeDirectory directory;
     private final Map<Integer, ShardHost> shards;
     private final CatalogMirror catalog;
@@ -70,6 +72,11 @@ public final class NodePlacement implements AutoCloseable {
     private final DriverHost driver;
     private final PlacementView view;
     private volatile boolean closing;
+    private volatile Function<JoinProtocol.Join, Answer> joinCheck = join -> Answer.DONE;
+    private volatile boolean mayHaveOldDrain;
+
+    /** The last time at which this node was not known to be an active member. Used only by the control thread. */
+    private long unconfirmedNanos = System.nanoTime();
 
     /**
      * Creates the components and registers their RPC handlers. No periodic task is started yet.
@@ -96,9 +103,9 @@ public final class NodePlacement implements AutoCloseable {
         NodeThreads threads = context.threads();
         this.rejoin = rejoin;
         Path path = context.config().storage().dataDirectory();
-        this.resumedDisposable =
+        this.mayHaveOldDrain =
                 context.config().deployment().disposable() && path != null && NodeDirectory.hasCluster(path);
-        this.startMillis = config.wallMillis().getAsLong();
+        this.context = context;
         this.self = config.name();
         this.directory = context.directory();
         this.shards = context.hosts();
@@ -159,7 +166,7 @@ public final class NodePlacement implements AutoCloseable {
                 reply.accept(
                         Answer.later("the node is restoring a backup, is stopping, or cannot reach its meeting place"));
             } else {
-                joins.answer(JoinProtocol.Join.decode(payload), reply);
+                joins.answer(JoinProtocol.Join.decode(payload), joinCheck, reply);
             }
         });
     }
@@ -169,6 +176,9 @@ public final class NodePlacement implements AutoCloseable {
         threads.everyUnlessIdle(REPORT_MILLIS, reports::report);
         threads.everyUnlessIdle(NEW_REPLICAS_MILLIS, () -> reports.reportIfNew(shards.keySet()));
         threads.every(SAVE_MILLIS, this::save);
+        if (mayHaveOldDrain) {
+            threads.every(FOLLOW_MILLIS, this::confirmMembership);
+        }
         threads.everyUnlessIdle(
                 FOLLOW_MILLIS, () -> shards.values().forEach(host -> follower.applyTo(host, catalog.state())));
     }
@@ -221,20 +231,43 @@ public final class NodePlacement implements AutoCloseable {
         return view;
     }
 
+    /** Sets the check that a new node must pass before it joins through this node. The check may block. */
+    public void checkJoinsWith(Function<JoinProtocol.Join, Answer> check) {
+        joinCheck = check;
+    }
+
+    /** Returns whether a drain of this disposable node may have begun before the node was restarted. */
+    public boolean mayHaveOldDrain() {
+        return mayHaveOldDrain;
+    }
+
+    /** Once a current catalog lists this node as active, any later drain is an operator's. */
+    private void confirmMembership() {
+        CatalogState known = catalog.state();
+        CatalogNode own = known.nodes().get(self);
+        ShardRoute route = context.router().route(Catalog.GROUP);
+        String leader = route == null ? null : route.leader();
+        if (own == null
+                || own.lifecycle() != NodeState.Lifecycle.ACTIVE
+                || leader == null
+                || !(leader.equals(self) || context.peers().leads(leader, Catalog.GROUP))
+                || context.peers().isOutdated(known.revision())) {
+            unconfirmedNanos = System.nanoTime();
+        } else if (System.nanoTime() - unconfirmedNanos >= CONFIRM_NANOS) {
+            mayHaveOldDrain = false;
+        }
+    }
+
     /** Keeps a node that is stopping from joining again after its removal. */
     public void stopRejoining() {
         closing = true;
     }
 
     /** Handles this node's removal from the cluster. A removed node only forwards requests to the members. */
-    private void released(boolean afterDrain, CatalogState before) {
-        CatalogNode last = before.nodes().get(self);
-        boolean drainIsNew = last != null
-                && last.lifecycle() == NodeState.Lifecycle.DRAINING
-                && last.sinceMillis() - startMillis >= RESUME_MILLIS;
+    private void released(boolean afterDrain) {
         if (closing) {
             LOG.debug("node {} has left the cluster", self);
-        } else if (afterDrain && resumedDisposable && !drainIsNew) {
+        } else if (afterDrain && mayHaveOldDrain) {
             // The previous process may have been killed during its hand-over, and nobody would restart this one.
             LOG.info("node {} was drained although it is not stopping. The node is joining the cluster again", self);
             rejoin.run();

@@ -34,6 +34,7 @@ class ChangePlannerTest {
     private final Set<String> silent = new HashSet<>();
     private final Set<String> forgetful = new HashSet<>();
     private final Set<String> unconfirmed = new HashSet<>();
+    private final Set<String> standby = new HashSet<>();
     private boolean committed = true;
 
     private static Configuration formed() {
@@ -60,7 +61,7 @@ class ChangePlannerTest {
                             0,
                             0));
         }
-        return new LeaderView(configuration, committed, directories, reachable, progress, heard);
+        return new LeaderView(configuration, committed, directories, reachable, progress, heard, standby);
     }
 
     private Step repair(Configuration configuration) {
@@ -74,18 +75,37 @@ class ChangePlannerTest {
     @Test
     void nothingIsDoneWhereNothingIsMissing() {
         assertThat(repair(formed())).isEqualTo(new Rest());
-        assertThat(ChangePlanner.needsRepair(formed(), directories)).isFalse();
+        assertThat(ChangePlanner.needsRepair(formed(), directories, standby)).isFalse();
         lose("n4", "dd");
-        assertThat(ChangePlanner.needsRepair(formed(), directories))
+        assertThat(ChangePlanner.needsRepair(formed(), directories, standby))
                 .as("no member")
                 .isFalse();
+    }
+
+    @Test
+    void aLearnerOnADisposableNodeIsPromotedOnlyOnRequest() {
+        Configuration configuration = formed().withLearner("n4@d.1");
+        standby.add("n4");
+        assertThat(((Answer) ChangePlanner.add(sight(configuration), "n4")).done())
+                .isFalse();
+
+        caughtUp.add("n4@d.1");
+        assertThat(((Answer) ChangePlanner.add(sight(configuration), "n4")).done())
+                .isTrue();
+        assertThat(repair(configuration)).isEqualTo(new Rest());
+        assertThat(ChangePlanner.needsRepair(configuration, directories, standby))
+                .isFalse();
+
+        standby.clear();
+        assertThat(repair(configuration)).isEqualTo(new Change(new Promote("n4@d.1")));
     }
 
     @Test
     void aLostMemberIsReplacedStepByStep() {
         lose("n3", "cc");
         Configuration configuration = formed();
-        assertThat(ChangePlanner.needsRepair(configuration, directories)).isTrue();
+        assertThat(ChangePlanner.needsRepair(configuration, directories, standby))
+                .isTrue();
         assertThat(repair(configuration)).isEqualTo(new Make("n3", new ReplicaKey("cc", 1)));
         configuration = configuration.withLearner("n3@cc.1");
         assertThat(repair(configuration)).as("it catches up").isEqualTo(new Rest());
@@ -95,7 +115,8 @@ class ChangePlannerTest {
         assertThat(repair(configuration)).isEqualTo(new Change(new Promote("n3@cc.1")));
         configuration = configuration.promoted("n3@cc.1");
         assertThat(repair(configuration)).isEqualTo(new Rest());
-        assertThat(ChangePlanner.needsRepair(configuration, directories)).isFalse();
+        assertThat(ChangePlanner.needsRepair(configuration, directories, standby))
+                .isFalse();
     }
 
     @Test

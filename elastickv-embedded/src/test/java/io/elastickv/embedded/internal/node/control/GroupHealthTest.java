@@ -20,7 +20,7 @@ class GroupHealthTest {
     }
 
     private static GroupHealth of(int wanted, ReplicaInfo... replicas) {
-        GroupHealth health = new GroupHealth("shard 0", wanted, wanted == 2);
+        GroupHealth health = new GroupHealth("shard 0", wanted, wanted == 2, node -> false);
         health.heard(List.of(replicas), ASKING);
         return health;
     }
@@ -131,6 +131,7 @@ class GroupHealthTest {
         GroupHealth health = of(2, leader(10), follower("n2", true, 10, 10, 5));
         assertThat(health.missing("n1")).isNull();
         assertThat(health.needed("n2")).isNotNull();
-        assertThat(new GroupHealth("shard 0", 2, true).missing("n1")).isEqualTo("shard 0: no leader answers");
+        assertThat(new GroupHealth("shard 0", 2, true, node -> false).missing("n1"))
+                .isEqualTo("shard 0: no leader answers");
     }
 }

@@ -33,7 +33,7 @@ class ReplicaProtocolTest {
             new Configuration(4, List.of("n@a"), List.of()));
     private static final Made MADE = new Made(true, "abcd.5");
     private static final Change CHANGE = new Change(3, true, "n4");
-    private static final Change LIMITED = new Change(3, false, "n4", 5);
+    private static final Change LIMITED = new Change(3, false, "n4", 5, false);
     private static final Answer CHANGED = Answer.later("x");
 
     private static String hex(byte[] bytes) {

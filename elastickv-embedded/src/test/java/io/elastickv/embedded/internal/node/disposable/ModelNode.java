@@ -75,6 +75,7 @@ final class ModelNode implements LocalNode {
 
     private final MeetingSimulation sim;
     private final long skewMillis;
+    private final long oldDrainUntil;
     private final Map<String, Heard> heard = new TreeMap<>();
     private Stage stage = Stage.SERVING;
     private boolean gateIsClosed;
@@ -96,6 +97,7 @@ final class ModelNode implements LocalNode {
         this.link = sim.place.new Link(this);
         this.wholeNanos = process.nanos();
         this.impairedUntil = process.nanos();
+        this.oldDrainUntil = process.nanos() + (directory.state == null ? 0 : 30 * SECOND);
         this.hasContacts = directory.state != null;
         NodeConfig.Deployment settings = new NodeConfig.Deployment(
                 true, link, Duration.ofSeconds(20), 2, sim.automatic, HAND_OVER_TIMEOUT, true, null);
@@ -233,6 +235,19 @@ final class ModelNode implements LocalNode {
     @Override
     public void join(String cluster) {
         target = cluster;
+    }
+
+    @Override
+    public void listed(boolean latecomer) {}
+
+    @Override
+    public boolean isStillLoserOf(int group, Pair verdict) {
+        return memberId.equals(verdict.partner()) && state().votersVersion <= verdict.version();
+    }
+
+    @Override
+    public boolean mayHaveOldDrain() {
+        return process.nanos() - oldDrainUntil < 0;
     }
 
     @Override

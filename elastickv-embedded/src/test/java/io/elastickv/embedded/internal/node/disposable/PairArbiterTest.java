@@ -40,6 +40,7 @@ class PairArbiterTest implements Waiting {
     private PairArbiter arbiter;
     private Pair pair;
     private long nanos;
+    private boolean isStillLoser;
 
     @BeforeEach
     void startCluster(@TempDir Path root) throws IOException {
@@ -52,6 +53,7 @@ class PairArbiterTest implements Waiting {
         LocalNode node = Stubs.of(LocalNode.class, (proxy, method, arguments) -> switch (method.getName()) {
             case "self" -> SELF;
             case "pairs" -> Map.of(0, pair);
+            case "isStillLoserOf" -> isStillLoser;
             case "outlive" -> outlived.add((Pair) arguments[1]);
             default -> throw new AssertionError(method);
         });
@@ -74,6 +76,21 @@ class PairArbiterTest implements Waiting {
 
         assertThat(outlived).isEmpty();
         assertThat(records.read().verdicts.lines()).isEmpty();
+    }
+
+    @Test
+    void claimsNothingAgainstAPartnerThatHasJustWonAnotherGroup() throws IOException {
+        run(1, 1, false);
+        Pair lost = new Pair(1, pair.partner(), pair.self(), pair.members(), false);
+        records.update(record -> record.verdicts = record.verdicts.claim(7, lost));
+
+        isStillLoser = true;
+        run(8, 1, true);
+        assertThat(outlived).isEmpty();
+
+        isStillLoser = false;
+        run(1, 1, true);
+        assertThat(outlived).containsExactly(pair);
     }
 
     private void run(int seconds, long version, boolean changing) throws IOException {

@@ -2,21 +2,48 @@ package io.elastickv.embedded.internal.node.disposable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.Standing;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class RollCallTest implements Waiting {
 
     private static final long SECOND = 1_000_000_000L;
 
     private long nanos;
+
+    @Test
+    void theNextProcessContinuesTheRollCallOfAProcessThatHasCrashed(@TempDir Path root) throws IOException {
+        RecordStore records = RecordStore.standalone(MeetingPlace.directory(root));
+        Standing alone = new Standing("", false, Map.of(), Set.of(), Map.of(), Set.of(), false, true);
+        Instance crashed = new Instance("1", "crashed", "host:1", true, true);
+        records.update(record -> record.instances.put(crashed.id(), crashed));
+
+        List<Instance> silent = List.of();
+        for (int process = 0; process < 6 && silent.isEmpty(); process++) {
+            RollCall rollCall =
+                    new RollCall(new Surroundings(null, NodeConfig.Deployment.DEFAULT, this, () -> 0, null));
+            for (int second = 0; second < 5 && silent.isEmpty(); second++) {
+                nanos += SECOND;
+                ClusterRecord record = records.read();
+                rollCall.maintain(records, record, alone, true);
+                silent = rollCall.silent(record);
+            }
+        }
+
+        assertThat(silent).containsExactly(crashed);
+        assertThat(nanos).isGreaterThan(RollCall.DURATION_NANOS);
+    }
 
     @Test
     void anOutageOfTheMeetingPlaceDoesNotMakeAnInstanceSilent() throws IOException {
@@ -26,6 +53,7 @@ class RollCallTest implements Waiting {
         ClusterRecord record = new ClusterRecord();
         record.instances.put(other.id(), other);
         record.openRollCall();
+        nanos += 60 * SECOND;
         rollCall.maintain(null, record, alone, true);
 
         nanos += 20 * SECOND;

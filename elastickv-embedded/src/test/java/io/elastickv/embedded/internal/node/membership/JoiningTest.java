@@ -25,7 +25,7 @@ class JoiningTest {
     private final List<String> outcomes = new ArrayList<>();
     private boolean left;
     private final Joining joining = new Joining(
-            new Join("n9", "cd", new PeerAddress("h", 9), ""),
+            () -> new Join("n9", "cd", new PeerAddress("h", 9), ""),
             () -> List.of(new PeerAddress("h", 1), new PeerAddress("h", 2)),
             layout -> left,
             (address, method, payload, timeoutNanos, callback) -> {

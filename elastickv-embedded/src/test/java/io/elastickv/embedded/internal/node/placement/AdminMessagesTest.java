@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class AdminMessagesTest {
 
     private static final Join JOIN =
-            new Join("n4", "ab", new PeerAddress("h", 7801), "z1", ClusterVersion.SECOND, false);
+            new Join("n4", "ab", new PeerAddress("h", 7801), "z1", ClusterVersion.SECOND, false, false);
     private static final Request REQUEST = new Request(Kind.MOVE, List.of("7", "n1", "n4"));
     private static final Answer ANSWER = new Answer(Answer.State.LATER, "no", Bytes.copyOf(new byte[] {1, 2}));
 
@@ -61,8 +61,8 @@ class AdminMessagesTest {
     @Test
     void aJoinThatDoesNotSayWhatItsNodeUnderstandsIsOfTheFirstVersion() {
         assertThat(Join.decode(ByteBuffer.wrap(firstJoin())))
-                .isEqualTo(
-                        new Join(JOIN.name(), JOIN.nodeId(), JOIN.address(), JOIN.zone(), ClusterVersion.FIRST, false));
+                .isEqualTo(new Join(
+                        JOIN.name(), JOIN.nodeId(), JOIN.address(), JOIN.zone(), ClusterVersion.FIRST, false, false));
     }
 
     private static byte[] firstJoin() {

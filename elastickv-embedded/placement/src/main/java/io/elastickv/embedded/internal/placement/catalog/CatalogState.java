@@ -388,6 +388,14 @@ public final class CatalogState {
         return orphans;
     }
 
+    /** Returns whether a running operation is copying or promoting a replica of the group on the node. */
+    public boolean isAdding(int group, String node) {
+        return running().values().stream()
+                .anyMatch(one -> one.operation() instanceof Operation.OfReplicas change
+                        && change.shard() == group
+                        && node.equals(change.adds()));
+    }
+
     /** Returns the groups on which operations are in progress. At most one operation works on a group at a time. */
     public Set<Integer> busyGroups() {
         Set<Integer> busy = new HashSet<>();

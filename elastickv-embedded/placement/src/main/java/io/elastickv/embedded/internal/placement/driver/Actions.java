@@ -24,6 +24,9 @@ public interface Actions {
      */
     Answer addReplica(int shard, String node);
 
+    /** Adds a learner on a disposable node. The answer is "done" when the replica has caught up. */
+    Answer addLearner(int shard, String node);
+
     /**
      * Removes a voter or a learner. The answer is "done" when the node has no replica of the shard.
      *

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param moved the node's new address if the node is reachable and its address has changed, otherwise null
  * @param disposableGraceMillis how long the node may be unreachable before it counts as lost, if the node is
  *     disposable. The value is 0 for a node that is not disposable.
+ * @param latecomer whether the node has found a running cluster in its meeting place when it started
  */
 public record ObservedNode(
         boolean up,
@@ -19,11 +20,12 @@ public record ObservedNode(
         String zone,
         long freeBytes,
         @Nullable Address moved,
-        long disposableGraceMillis) {
+        long disposableGraceMillis,
+        boolean latecomer) {
 
     /** Creates the state of a node that is not disposable. */
     public ObservedNode(boolean up, long sinceMillis, String zone, long freeBytes, @Nullable Address moved) {
-        this(up, sinceMillis, zone, freeBytes, moved, 0);
+        this(up, sinceMillis, zone, freeBytes, moved, 0, false);
     }
 
     /** Returns whether the node's name and data directory end with its process. */

@@ -380,6 +380,7 @@ public final class PlacementDriver {
 
     private static boolean concernsDisposableNodes(PastOperation past, DriverContext context) {
         return past.by().equals(Rule.HAND_OVER.name())
+                || past.operation() instanceof Operation.AddLearner
                 || (past.by().equals(Rule.REPLICATION.name())
                         && past.operation() instanceof Operation.AddReplica add
                         && context.isDisposable(add.node()));

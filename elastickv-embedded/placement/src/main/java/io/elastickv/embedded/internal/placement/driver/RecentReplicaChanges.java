@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.placement.driver;
 
 import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
 import io.elastickv.embedded.internal.placement.catalog.PastOperation;
+import io.elastickv.embedded.internal.placement.plan.model.Operation.AddLearner;
 import io.elastickv.embedded.internal.placement.plan.model.Operation.OfReplicas;
 import io.elastickv.embedded.internal.placement.plan.model.ReplicaState;
 import io.elastickv.embedded.internal.placement.plan.model.Rule;
@@ -86,11 +87,12 @@ final class RecentReplicaChanges {
         // The survivor of a pair removes a failed disposable partner by itself, without an operation.
         String added = target != null && context.isDisposable(target) && !context.isUp(target) ? null : target;
         List<ReplicaState> replicas = new ArrayList<>(observed.replicas());
-        replicas.removeIf(
-                replica -> replica.node().equals(removed) || (replica.node().equals(added) && !replica.voter()));
+        boolean voter = !(change instanceof AddLearner);
+        replicas.removeIf(replica ->
+                replica.node().equals(removed) || (replica.node().equals(added) && voter && !replica.voter()));
         if (added != null
                 && replicas.stream().noneMatch(replica -> replica.node().equals(added))) {
-            replicas.add(ReplicaState.voter(added));
+            replicas.add(new ReplicaState(added, voter, true));
         }
         String leader = observed.leader();
         return new ReplicaSet(

@@ -14,6 +14,7 @@ import io.elastickv.embedded.internal.placement.plan.model.Rule;
 import io.elastickv.embedded.internal.placement.plan.model.RunningOperation;
 import io.elastickv.embedded.internal.placement.plan.model.ShardStamps;
 import io.elastickv.embedded.internal.placement.plan.model.ShardState;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +58,8 @@ public final class Views {
                 node.lifecycle() == NodeState.Lifecycle.ACTIVE && node.joinedMillis() != 0
                         ? context.period().read(node.sinceMillis())
                         : ShardStamps.NEVER,
-                seen == null ? 0 : seen.disposableGraceMillis());
+                seen == null ? 0 : seen.disposableGraceMillis(),
+                seen != null && seen.latecomer());
     }
 
     /** Returns the view of the shards. */
@@ -66,7 +68,11 @@ public final class Views {
         for (CatalogShard shard : context.catalog().shards().values()) {
             shards.add(state(shard));
         }
-        return new CatalogView(nodes, shards, running(false), spreading(), settings());
+        return new CatalogView(nodes, shards, running(false), spreading(), settings(), keepsLearners());
+    }
+
+    private boolean keepsLearners() {
+        return ClusterFeature.STANDBY_LEARNERS.isIn(context.catalog().settings().version());
     }
 
     private List<CatalogView.Spreading> spreading() {
@@ -95,11 +101,13 @@ public final class Views {
                 nodes,
                 List.of(state(context.catalog().self())),
                 running(true),
+                List.of(),
                 settings.withReplicationFactor(replicationFactor(Catalog.GROUP))
                         .with(
                                 settings.automation() == AutomationSwitches.ALL
                                         ? AutomationSwitches.REPAIRS
-                                        : settings.automation()));
+                                        : settings.automation()),
+                keepsLearners());
     }
 
     /** Returns the number of replicas that the Raft group should have. */

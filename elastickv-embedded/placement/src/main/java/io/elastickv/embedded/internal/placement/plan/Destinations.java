@@ -134,7 +134,7 @@ final class Destinations {
     }
 
     private boolean takesCopy(int shard, int from, int to) {
-        return targets.fitsAmply(shard, to, shards.state(shard).sizeBytes())
+        return targets.mayTakeOver(shard, to, shards.state(shard).sizeBytes())
                 && targets.keepsZones(shard, from, to)
                 && !returning.get(to)
                 && (planning.isSmall(shard) || isLasting(shard, from, to));

@@ -4,7 +4,9 @@ import io.elastickv.embedded.internal.placement.plan.model.Descriptions;
 import io.elastickv.embedded.internal.placement.plan.model.Operation;
 import io.elastickv.embedded.internal.placement.plan.model.Rule;
 import io.elastickv.embedded.internal.placement.plan.model.ShardState;
+import java.util.List;
 import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Empties the disposable nodes that are draining or lost. Such a node never returns, and its platform does not wait
@@ -14,8 +16,9 @@ import java.util.function.IntPredicate;
  *   <li>Remove a lost replica. Three voters with a dead member then become a pair, and the meeting place can decide
  *       between the members of a pair if one of them fails too.
  *   <li>Transfer the leadership to an active node.
- *   <li>Add a replica on an active node, until as many voters stay as the replication factor and the number of active
- *       nodes allow. This step is skipped if no node has room and at least one voter stays.
+ *   <li>Promote a learner or add a replica on an active node, until as many voters stay as the replication factor, the
+ *       number of active nodes and {@link Votes} allow. This step is skipped if no node has room and at least one voter
+ *       stays.
  *   <li>Remove a draining replica.
  * </ol>
  *
@@ -37,12 +40,14 @@ public final class HandOverRule {
     private final NodeTable nodes;
     private final ShardTable shards;
     private final Targets targets;
+    private final Votes votes;
 
     HandOverRule(PlanningPass planning, Targets targets) {
         this.planning = planning;
         this.nodes = planning.nodes;
         this.shards = planning.shards;
         this.targets = targets;
+        this.votes = planning.votes;
     }
 
     /**
@@ -76,12 +81,15 @@ public final class HandOverRule {
 
     private void handOver(int shard) {
         int lost = find(shard, nodes::isLost);
+        int departing = find(shard, nodes::isDeparting);
         if (!planning.hasQuorum(shard) || !nodes.isUp(shards.leader[shard])) {
             planning.recordNotDone(RULE, shard, "the shard has no quorum or no leader, so its replicas cannot change");
         } else if (lost != NONE) {
             remove(shard, lost, "is lost");
         } else if (nodes.activeCount == 0) {
             planning.recordNotDone(RULE, shard, "no active node exists that could take over from the stopping nodes");
+        } else if (!shards.replica(shard, departing).voter()) {
+            remove(shard, departing, "is stopping");
         } else if (!transfer(shard) && !grow(shard)) {
             shrink(shard);
         }
@@ -102,7 +110,7 @@ public final class HandOverRule {
         return to != NodeTable.UNKNOWN;
     }
 
-    /** Plans a new replica if one is needed. Returns whether the draining replicas must wait for a new replica. */
+    /** Plans a new voter or replica if one is needed. Returns whether the draining replicas must wait for that. */
     private boolean grow(int shard) {
         int staying = stayingVoters(shard);
         int wanted = Math.min(planning.settings.replicationFactor(), nodes.activeCount);
@@ -110,24 +118,40 @@ public final class HandOverRule {
             return false;
         }
         ShardState state = shards.state(shard);
-        int to = activeLearner(shard);
-        if (to == NodeTable.UNKNOWN && staying > 0 && !anyNodeHasRoom(shard)) {
+        String shortage = "only " + staying + " of " + wanted + " voting replicas are on nodes that stay";
+        List<Integer> learners = votes.learners(shard);
+        for (int learner : learners) {
+            if (mayVote(shard, learner)) {
+                String refusal = votes.standsBy(learner)
+                        ? planning.budgets.refusesOperation()
+                        : planning.budgets.refusesMove(shards.leader[shard], learner, state.sizeBytes());
+                add(shard, learner, refusal, shortage);
+                return true;
+            }
+        }
+        if (staying + learners.size() >= wanted || (staying > 0 && !anyNodeHasRoom(shard))) {
             return false;
         }
-        String refusal = to == NodeTable.UNKNOWN
-                ? targets.choose(shard, shards.node(shard, find(shard, nodes::isDeparting)))
-                : planning.budgets.refusesMove(shards.leader[shard], to, state.sizeBytes());
-        if (refusal != null) {
-            planning.recordNotDone(RULE, shard, refusal);
-            return true;
-        }
-        String target = nodes.name(to == NodeTable.UNKNOWN ? targets.chosen() : to);
-        planning.add(
-                RULE,
-                new Operation.AddReplica(state.id(), state.epoch(), target),
-                "only " + staying + " of " + wanted + " replicas are on nodes that stay; " + target + " fetches "
-                        + Descriptions.bytes(state.sizeBytes()));
+        String refusal = targets.choose(shard, shards.node(shard, find(shard, nodes::isDeparting)));
+        add(
+                shard,
+                targets.chosen(),
+                refusal,
+                shortage + "; the new replica has " + Descriptions.bytes(state.sizeBytes()));
         return true;
+    }
+
+    /** Once the last established voter is stopping, the nodes on probation are all that the shard has. */
+    private boolean mayVote(int shard, int node) {
+        return votes.established(shard) == 0 || votes.mayVote(shard, node);
+    }
+
+    private void add(int shard, int node, @Nullable String refusal, String reason) {
+        if (refusal == null) {
+            planning.add(RULE, votes.addition(shard, node, mayVote(shard, node)), reason);
+        } else {
+            planning.recordNotDone(RULE, shard, refusal);
+        }
     }
 
     private void shrink(int shard) {
@@ -159,15 +183,6 @@ public final class HandOverRule {
             count += shards.replica(shard, i).voter() && nodes.isActive(shards.node(shard, i)) ? 1 : 0;
         }
         return count;
-    }
-
-    private int activeLearner(int shard) {
-        for (int i = 0; i < shards.replicaCount(shard); i++) {
-            if (!shards.replica(shard, i).voter() && nodes.isActive(shards.node(shard, i))) {
-                return shards.node(shard, i);
-            }
-        }
-        return NodeTable.UNKNOWN;
     }
 
     /**

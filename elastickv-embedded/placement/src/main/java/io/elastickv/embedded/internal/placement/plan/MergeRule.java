@@ -227,7 +227,7 @@ final class MergeRule {
                 boolean better = from == NodeTable.UNKNOWN || from == shards.leader[follows];
                 if (better
                         && !shards.isOn(stays, here)
-                        && targets.fitsAmply(follows, there, size)
+                        && targets.mayTakeOver(follows, there, size)
                         // The move must keep the shard's replicas spread over the zones. Otherwise, ZoneRule would undo
                         // the move.
                         && targets.keepsZones(follows, here, there)) {

@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.placement.plan;
 
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.placement.plan.model.Descriptions;
-import io.elastickv.embedded.internal.placement.plan.model.Operation;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
 import io.elastickv.embedded.internal.placement.plan.model.Rule;
 import io.elastickv.embedded.internal.placement.plan.model.ShardStamps;
@@ -15,7 +14,8 @@ import java.util.stream.IntStream;
  * node usually means that a rollout is about to stop an old node, but nobody knows which one. If the new node already
  * has all shards, that stop has nothing left to copy.
  *
- * <p>The surplus replicas stay until no node has joined for {@link HandOverRule#NEWCOMER_MILLIS}.
+ * <p>The surplus replicas are learners (see {@link Votes}), and stay until no node has joined for
+ * {@link HandOverRule#NEWCOMER_MILLIS}.
  */
 final class NewcomerRule {
 
@@ -69,9 +69,10 @@ final class NewcomerRule {
             planning.recordNotDone(RULE, shard, refusal);
             return;
         }
+        boolean needsVoter = planning.voters(shard) < planning.settings.replicationFactor();
         planning.add(
                 RULE,
-                new Operation.AddReplica(state.id(), state.epoch(), name),
+                planning.votes.addition(shard, node, needsVoter && planning.votes.mayVote(shard, node)),
                 name + " is new and fetches " + Descriptions.bytes(state.sizeBytes())
                         + " now, so that the next node to stop has nothing left to copy");
     }

@@ -45,6 +45,7 @@ final class PlanningPass {
     final ShardTable shards;
     final BudgetTracker budgets;
     final MemoryTracker memory;
+    final Votes votes;
     /** The operations in progress. */
     final List<RunningOperation> running;
     /** The mean load of an active node. */
@@ -75,6 +76,7 @@ final class PlanningPass {
         this.running = catalog.running();
         this.nodes = new NodeTable(catalog.nodes(), settings, now);
         this.shards = new ShardTable(catalog, loads, nodes);
+        this.votes = new Votes(this, catalog.keepsLearners());
         this.newcomers = NewcomerRule.find(nodes, shards, settings, now);
         this.budgets = new BudgetTracker(settings.budgets(), nodes.size);
         this.memory = new MemoryTracker(loads.memory(), nodes, shards);
@@ -142,7 +144,8 @@ final class PlanningPass {
 
     /** Detects the second half of a crash repair, in which a shard regains the replica that it has lost. */
     private boolean addsOnDisposableNode(Operation operation) {
-        return operation instanceof Operation.AddReplica add && nodes.isDisposable(nodes.indexOf(add.node()));
+        return operation instanceof Operation.AddLearner
+                || (operation instanceof Operation.AddReplica add && nodes.isDisposable(nodes.indexOf(add.node())));
     }
 
     /** Records that an action was considered but not taken. */
@@ -312,12 +315,13 @@ final class PlanningPass {
     }
 
     /**
-     * Returns whether the shard has a leader and all its replicas are reachable voters. Such a shard can tolerate the
-     * temporary absence of a replica.
+     * Returns whether the shard has a leader and all its replicas are reachable voters or standby learners. Such a
+     * shard can tolerate the temporary absence of a replica.
      */
     boolean isHealthy(int shard) {
         for (int i = 0; i < shards.replicaCount(shard); i++) {
-            if (!shards.replica(shard, i).voter() || !nodes.isUp(shards.node(shard, i))) {
+            int node = shards.node(shard, i);
+            if (!(shards.replica(shard, i).voter() || votes.standsBy(node)) || !nodes.isUp(node)) {
                 return false;
             }
         }
@@ -378,6 +382,13 @@ final class PlanningPass {
         }
         shards.busy[shard] = true;
         if (operation instanceof Operation.AddReplica add) {
+            int node = nodes.indexOf(add.node());
+            if (votes.standsBy(node) && shards.isOn(shard, node)) {
+                budgets.takeOperation(); // The promotion copies no data.
+            } else {
+                fetch(shard, node);
+            }
+        } else if (operation instanceof Operation.AddLearner add) {
             fetch(shard, nodes.indexOf(add.node()));
         } else if (operation instanceof Operation.MoveReplica move) {
             int from = nodes.indexOf(move.from());

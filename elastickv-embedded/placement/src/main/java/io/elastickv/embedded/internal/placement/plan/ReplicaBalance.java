@@ -213,7 +213,7 @@ final class ReplicaBalance {
         return count[to] + 1 < count[from]
                 && !planning.spreading.isDisturbedBy(shard, to)
                 && !mustWait(shard, to)
-                && targets.fitsAmply(shard, to, shards.state(shard).sizeBytes())
+                && targets.mayTakeOver(shard, to, shards.state(shard).sizeBytes())
                 && planning.budgets.roomInto(to)
                 && targets.keepsZones(shard, from, to)
                 && (!planning.loaded || sparesLoad(shard, from, to));

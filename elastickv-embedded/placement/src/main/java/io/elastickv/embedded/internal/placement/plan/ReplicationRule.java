@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.placement.plan;
 
+import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.placement.plan.model.Descriptions;
 import io.elastickv.embedded.internal.placement.plan.model.Operation;
 import io.elastickv.embedded.internal.placement.plan.model.Rule;
@@ -9,7 +10,8 @@ import java.util.List;
 
 /**
  * Keeps every shard at the replication factor. The rule replaces replicas on lost nodes, adds missing replicas and
- * removes surplus replicas. The rule also promotes or removes learners that an earlier operation left behind.
+ * removes surplus replicas. The rule also promotes or removes learners, which stand by (see {@link Votes}) or were left
+ * behind.
  *
  * <p>Restarting a node moves no data, because the replicas on a node that is down are replaced only after a grace
  * period. When a replica is replaced, the new replica becomes a voter before the old replica is removed. The shards
@@ -23,6 +25,7 @@ final class ReplicationRule {
     private final NodeTable nodes;
     private final ShardTable shards;
     private final Targets targets;
+    private final Votes votes;
     private final int factor;
 
     ReplicationRule(PlanningPass planning, Targets targets) {
@@ -30,6 +33,7 @@ final class ReplicationRule {
         this.nodes = planning.nodes;
         this.shards = planning.shards;
         this.targets = targets;
+        this.votes = planning.votes;
         this.factor = planning.settings.replicationFactor();
     }
 
@@ -74,15 +78,22 @@ final class ReplicationRule {
         int learner = -1;
         for (int i = 0; i < shards.replicaCount(shard); i++) {
             if (!shards.replica(shard, i).voter()) {
-                learner = i;
+                learner = votes.standsBy(shards.node(shard, i)) ? learner : i;
             } else if (nodes.isLost(shards.node(shard, i))) {
                 lost = i;
             } else {
                 present++;
             }
         }
+        List<Integer> standby = votes.learners(shard);
+        int promotable = standby.stream()
+                .filter(node -> votes.mayVote(shard, node))
+                .findFirst()
+                .orElse(NodeTable.UNKNOWN);
         if (learner >= 0) {
             settle(shard, learner, present < factor);
+        } else if (present < factor && promotable != NodeTable.UNKNOWN) {
+            promote(shard, promotable, "the shard has " + present + " of " + factor + " voting replicas");
         } else if (lost >= 0 && present < factor) {
             replace(shard, lost, present);
         } else if (lost >= 0) {
@@ -91,15 +102,40 @@ final class ReplicationRule {
                     lost,
                     "node " + nameOf(shard, lost) + " is lost, and " + present + " of " + factor
                             + " replicas exist on other nodes");
+        } else if (present + standby.size() < factor) {
+            addTo(shard, present + standby.size());
         } else if (present < factor) {
-            addTo(shard, present);
-        } else if (planning.newcomers.isEmpty()) {
-            removeOneOf(shard, present);
-        } else {
+            planning.recordNotDone(RULE, shard, "a replica gets its vote when the new nodes have run for 3 minutes");
+        } else if (!planning.newcomers.isEmpty()) {
             planning.recordNotDone(
                     RULE,
                     shard,
                     "the surplus replicas stay while a disposable node is new, because another node may stop soon");
+        } else if (present > factor) {
+            removeOneOf(shard, present);
+        } else if (!standby.isEmpty()) {
+            release(shard, standby.get(0));
+        }
+    }
+
+    /** Ends the standby of a surplus learner. A promotion lets the fullest node give up its replica instead. */
+    private void release(int shard, int node) {
+        if (!votes.isOnProbation(node) && id(shard) != GroupName.CATALOG) {
+            promote(
+                    shard,
+                    node,
+                    "node " + nodes.name(node) + " is established, and can take its share of the replicas");
+        } else if (planning.roomFor(RULE, shard)) {
+            planning.add(
+                    RULE,
+                    new Operation.RemoveReplica(id(shard), epoch(shard), nodes.name(node)),
+                    "the non-voting replica on " + nodes.name(node) + " is not needed");
+        }
+    }
+
+    private void promote(int shard, int node, String reason) {
+        if (planning.roomFor(RULE, shard)) {
+            planning.add(RULE, votes.addition(shard, node, true), reason);
         }
     }
 
@@ -168,7 +204,7 @@ final class ReplicationRule {
         String to = nodes.name(targets.chosen());
         planning.add(
                 RULE,
-                new Operation.AddReplica(id(shard), epoch(shard), to),
+                votes.addition(shard, targets.chosen(), votes.mayVote(shard, targets.chosen())),
                 "the shard has " + present + " of " + factor + " replicas; " + to + " has the most room and fetches "
                         + Descriptions.bytes(shards.state(shard).sizeBytes()));
     }

@@ -109,6 +109,11 @@ final class Targets {
         return fits(shard, node, size) && planning.memory.fitsAmply(shard, node);
     }
 
+    /** Returns whether an optional move may take a voter of the shard to the node. */
+    boolean mayTakeOver(int shard, int node, long size) {
+        return fitsAmply(shard, node, size) && planning.votes.mayReplaceVoter(shard, node);
+    }
+
     /**
      * Returns the number of the shard's replicas in a zone. Does not count replicas on lost nodes or on the node
      * {@code leaving}.

@@ -56,6 +56,10 @@ final class ZoneRule {
             return;
         }
         int to = targets.chosen();
+        if (!planning.votes.mayReplaceVoter(shard, to)) {
+            planning.recordNotDone(RULE, shard, "the move waits until the new nodes have run for 3 minutes");
+            return;
+        }
         planning.add(
                 RULE,
                 new Operation.MoveReplica(

@@ -246,6 +246,15 @@ final class FakeWorld implements Actions, Observations {
 
     @Override
     public Answer addReplica(int shard, String node) {
+        return add(shard, node, true);
+    }
+
+    @Override
+    public Answer addLearner(int shard, String node) {
+        return add(shard, node, false);
+    }
+
+    private Answer add(int shard, String node, boolean promotes) {
         return act(shard, "add " + shard + " " + node, group -> {
             if (group == null) {
                 return Answer.refused("no shard " + shard);
@@ -265,8 +274,10 @@ final class FakeWorld implements Actions, Observations {
             if (++replica.progress < 3) {
                 return Answer.later("it has fetched " + replica.progress);
             }
-            replica.voter = true;
-            group.version++;
+            if (promotes) {
+                replica.voter = true;
+                group.version++;
+            }
             return Answer.DONE;
         });
     }
@@ -502,7 +513,13 @@ final class FakeWorld implements Actions, Observations {
         up.forEach((name, isUp) -> nodes.put(
                 name,
                 new ObservedNode(
-                        isUp, since.get(name) + clockErrorMillis, "", Long.MAX_VALUE, null, disposableGraceMillis)));
+                        isUp,
+                        since.get(name) + clockErrorMillis,
+                        "",
+                        Long.MAX_VALUE,
+                        null,
+                        disposableGraceMillis,
+                        false)));
         return nodes;
     }
 

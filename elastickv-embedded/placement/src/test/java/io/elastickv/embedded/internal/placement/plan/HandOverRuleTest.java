@@ -29,6 +29,7 @@ final class HandOverRuleTest {
 
     private final Map<String, NodeState> nodes = new TreeMap<>();
     private final List<ReplicaState> replicas = new ArrayList<>();
+    private boolean keepsLearners = true;
 
     @Test
     void aStoppingLeaderFirstHandsOverItsLeadership() {
@@ -104,13 +105,61 @@ final class HandOverRuleTest {
     void aNewcomerGetsASurplusReplicaThatStaysWhileTheNodeIsNew() {
         voters("a", "b", "c");
         node("d", Long.MAX_VALUE, NOW - HandOverRule.NEWCOMER_MILLIS + 1);
-        assertThat(operations()).containsExactly(new Operation.AddReplica(1, 1, "d"));
+        assertThat(operations()).containsExactly(new Operation.AddLearner(1, 1, "d"));
 
-        replicas.add(ReplicaState.voter("d"));
+        learners("d");
         assertThat(operations()).isEmpty();
 
         node("d", Long.MAX_VALUE, NOW - HandOverRule.NEWCOMER_MILLIS);
+        assertThat(operations()).containsExactly(new Operation.AddReplica(1, 1, "d"));
+        replicas.set(3, ReplicaState.voter("d"));
         assertThat(operations()).singleElement().isInstanceOf(Operation.RemoveReplica.class);
+    }
+
+    @Test
+    void newcomersNeverGetAMajorityWhileAnEstablishedVoterStays() {
+        voters("a");
+        newcomers("b", "c");
+        assertThat(operations()).containsExactly(new Operation.AddReplica(1, 1, "b"));
+        replicas.add(ReplicaState.voter("b"));
+        assertThat(operations()).containsExactly(new Operation.AddLearner(1, 1, "c"));
+        learners("c");
+        assertThat(operations()).isEmpty();
+
+        node("b", Long.MAX_VALUE, NOW - HandOverRule.NEWCOMER_MILLIS);
+        assertThat(operations()).containsExactly(new Operation.AddReplica(1, 1, "c"));
+    }
+
+    @Test
+    void aRolloutKeepsTheLastEstablishedVoterAbleToContinue() {
+        voters("a", "b", "c");
+        newcomers("c", "d", "e");
+        learners("d", "e");
+        stopping("b");
+        assertThat(operations()).containsExactly(new Operation.RemoveReplica(1, 1, "b"));
+
+        stopping("a");
+        replicas.add(0, replicas.remove(2));
+        assertThat(operations()).containsExactly(new Operation.AddReplica(1, 1, "d"));
+        replicas.set(3, ReplicaState.voter("d"));
+        assertThat(operations()).containsExactly(new Operation.AddReplica(1, 1, "e"));
+    }
+
+    @Test
+    void aStoppingLearnerIsRemovedWithoutAReplacement() {
+        voters("a", "b");
+        newcomers("b", "c", "d");
+        learners("c");
+        stopping("c");
+        assertThat(operations()).containsExactly(new Operation.RemoveReplica(1, 1, "c"));
+    }
+
+    @Test
+    void everyReplicaVotesUntilTheClusterIsUpgraded() {
+        keepsLearners = false;
+        voters("a", "b", "c");
+        newcomers("d");
+        assertThat(operations()).containsExactly(new Operation.AddReplica(1, 1, "d"));
     }
 
     @Test
@@ -119,7 +168,7 @@ final class HandOverRuleTest {
         node("d", Long.MAX_VALUE, NOW);
         node("e", Long.MAX_VALUE, ShardStamps.NEVER);
         node("f", Long.MAX_VALUE, ShardStamps.NEVER);
-        assertThat(operations()).containsExactly(new Operation.AddReplica(1, 1, "d"));
+        assertThat(operations()).containsExactly(new Operation.AddLearner(1, 1, "d"));
 
         node("g", Long.MAX_VALUE, ShardStamps.NEVER);
         assertThat(operations()).isEmpty();
@@ -137,7 +186,8 @@ final class HandOverRuleTest {
                         freeBytes,
                         ShardStamps.NEVER,
                         activeSinceMillis,
-                        GRACE_MILLIS));
+                        GRACE_MILLIS,
+                        true));
     }
 
     private void voters(String... names) {
@@ -145,6 +195,14 @@ final class HandOverRuleTest {
             node(name, Long.MAX_VALUE, ShardStamps.NEVER);
             replicas.add(ReplicaState.voter(name));
         }
+    }
+
+    private void newcomers(String... names) {
+        Arrays.stream(names).forEach(name -> node(name, Long.MAX_VALUE, NOW));
+    }
+
+    private void learners(String... names) {
+        Arrays.stream(names).forEach(name -> replicas.add(new ReplicaState(name, false, true)));
     }
 
     private void stopping(String... names) {
@@ -159,8 +217,8 @@ final class HandOverRuleTest {
         String leader = replicas.get(0).node();
         ShardState shard = new ShardState(
                 1, 1, List.of(new SlotRange(0, 0)), replicas, leader, leader, 10 << 20, List.of(), ShardStamps.NONE);
-        CatalogView view =
-                new CatalogView(List.copyOf(nodes.values()), List.of(shard), List.of(), PlanSettings.DEFAULT);
+        CatalogView view = new CatalogView(
+                List.copyOf(nodes.values()), List.of(shard), List.of(), List.of(), PlanSettings.DEFAULT, keepsLearners);
         return Planner.plan(view, Loads.NONE, NOW).operations().stream()
                 .map(Plan.Step::operation)
                 .toList();

@@ -214,7 +214,8 @@ final class SimulatedCluster {
                         .map(each ->
                                 new CatalogView.Spreading(each.getKey().running.operation(), each.getValue()))
                         .toList(),
-                settings);
+                settings,
+                true);
     }
 
     void kill(String node) {

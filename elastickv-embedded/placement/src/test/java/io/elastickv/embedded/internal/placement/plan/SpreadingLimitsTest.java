@@ -72,7 +72,7 @@ final class SpreadingLimitsTest {
 
     private Plan plan() {
         CatalogView view = new CatalogView(
-                List.copyOf(nodes.values()), List.copyOf(shards.values()), running, spreading, settings);
+                List.copyOf(nodes.values()), List.copyOf(shards.values()), running, spreading, settings, true);
         Plan plan = Planner.plan(view, new Loads(loads, use, MemoryView.UNKNOWN, changing), NOW);
         PlanChecker.check(view, plan, NOW);
         return plan;

@@ -83,7 +83,11 @@ final class ReplicaSteps implements Steps {
         if (context.isDeparting(node) || (context.isFading(node) && context.awaitsHandOver(task))) {
             return withdraw(operation, context, "the disposable node " + node + " is stopping or does not answer");
         }
-        Answer answer = attempt.recordAnswer(context.actions().addReplica(task.shard(), node), context.now());
+        Answer answer = attempt.recordAnswer(
+                task instanceof Operation.AddLearner
+                        ? context.actions().addLearner(task.shard(), node)
+                        : context.actions().addReplica(task.shard(), node),
+                context.now());
         return switch (answer.state()) {
             case DONE -> added(operation, task, context);
             // A disposable node gets replicas right after it has joined, when the shard's leader may not know it yet.

@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.placement.driver.DriverContext;
 import io.elastickv.embedded.internal.placement.driver.Ownership;
 import io.elastickv.embedded.internal.placement.plan.model.Operation;
 import io.elastickv.embedded.internal.placement.plan.model.RelievedKey;
+import io.elastickv.embedded.internal.placement.plan.model.ReplicaState;
 import io.elastickv.embedded.internal.placement.plan.model.ShardStamps;
 import java.util.ArrayList;
 import java.util.List;
@@ -117,6 +118,12 @@ public final class SplitSteps implements Steps {
         CatalogShard parent = context.catalog().group(split.shard());
         if (parent == null) {
             return StepResult.failed("there is no shard " + split.shard(), edit -> {});
+        }
+        for (ReplicaState replica : context.replicas(parent.id())) {
+            if (!replica.voter() && context.isDisposable(replica.node())) {
+                // A shard with a learner cannot be split. The planner adds a standby learner again afterwards.
+                context.actions().removeReplica(parent.id(), replica.node(), Byte.MAX_VALUE);
+            }
         }
         Answer answer = attempt.recordAnswer(
                 context.actions()

@@ -9,13 +9,15 @@ import java.util.List;
  * @param running the operations in progress
  * @param spreading the operations whose purpose is to spread load, both running operations and finished operations from
  *     the history (see {@link Rule#spreadsLoad})
+ * @param keepsLearners whether the cluster version lets replicas on disposable nodes stay learners
  */
 public record CatalogView(
         List<NodeState> nodes,
         List<ShardState> shards,
         List<RunningOperation> running,
         List<Spreading> spreading,
-        PlanSettings settings) {
+        PlanSettings settings,
+        boolean keepsLearners) {
 
     /**
      * An operation that spreads load.
@@ -27,7 +29,7 @@ public record CatalogView(
     /** Creates a view of a cluster in which no load is being spread. */
     public CatalogView(
             List<NodeState> nodes, List<ShardState> shards, List<RunningOperation> running, PlanSettings settings) {
-        this(nodes, shards, running, List.of(), settings);
+        this(nodes, shards, running, List.of(), settings, true);
     }
 
     public CatalogView {

@@ -19,6 +19,7 @@ import java.util.Objects;
  *     node that is not active or that founded the cluster
  * @param disposableGraceMillis how long the node may be down before it counts as lost, if the node is disposable. The
  *     value is 0 for a node that is not disposable.
+ * @param latecomer whether the node was started while its cluster was already running
  */
 public record NodeState(
         String name,
@@ -29,7 +30,8 @@ public record NodeState(
         long freeBytes,
         long refusedMillis,
         long activeSinceMillis,
-        long disposableGraceMillis) {
+        long disposableGraceMillis,
+        boolean latecomer) {
 
     /** The stage of a node's membership in the cluster. */
     public enum Lifecycle {
@@ -71,7 +73,17 @@ public record NodeState(
             long livenessSinceMillis,
             long freeBytes,
             long refusedMillis) {
-        this(name, zone, lifecycle, liveness, livenessSinceMillis, freeBytes, refusedMillis, ShardStamps.NEVER, 0);
+        this(
+                name,
+                zone,
+                lifecycle,
+                liveness,
+                livenessSinceMillis,
+                freeBytes,
+                refusedMillis,
+                ShardStamps.NEVER,
+                0,
+                false);
     }
 
     /** Returns whether the node's name and data directory end with its process. */
@@ -100,7 +112,8 @@ public record NodeState(
                 freeBytes,
                 refusedMillis,
                 activeSinceMillis,
-                disposableGraceMillis);
+                disposableGraceMillis,
+                latecomer);
     }
 
     /** Returns a copy that has had the given liveness since {@code sinceMillis}. */
@@ -114,6 +127,7 @@ public record NodeState(
                 freeBytes,
                 refusedMillis,
                 activeSinceMillis,
-                disposableGraceMillis);
+                disposableGraceMillis,
+                latecomer);
     }
 }

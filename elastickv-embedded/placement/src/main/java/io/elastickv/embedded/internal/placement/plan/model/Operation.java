@@ -114,6 +114,33 @@ public sealed interface Operation extends Writable {
         }
     }
 
+    /**
+     * Adds a replica on a disposable node as a learner, and ends once the learner has caught up. Needs cluster version
+     * 5.
+     */
+    record AddLearner(int shard, long epoch, String node) implements OfReplicas {
+
+        @Override
+        public Kind kind() {
+            return Kind.ADD_REPLICA;
+        }
+
+        @Override
+        public String description() {
+            return "add a non-voting replica of " + GroupName.of(shard) + " on " + node;
+        }
+
+        @Override
+        public String adds() {
+            return node;
+        }
+
+        @Override
+        public void writeTo(ByteWriter out) {
+            begin(out, 11, this).putText(node);
+        }
+    }
+
     /** Removes a replica that is not the leader. */
     record RemoveReplica(int shard, long epoch, String node) implements OfReplicas {
         @Override
@@ -380,6 +407,7 @@ public sealed interface Operation extends Writable {
             case 8 -> new RelieveKey(in.getInt(), in.getLong(), in.getShort(), Bytes.copyOf(in.getRaw(in.getInt())));
             case 9 -> new EndRelief(in.getInt(), in.getLong(), in.getShort(), Bytes.copyOf(in.getRaw(in.getInt())));
             case 10 -> new ReleaseNode(in.getText());
+            case 11 -> new AddLearner(in.getInt(), in.getLong(), in.getText());
             default -> throw new MalformedMessageException("unknown placement operation code " + code);
         };
     }

@@ -1,0 +1,128 @@
+package io.elastickv.embedded.internal.meeting;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Supplies the connection for one statement. The application's threads may hold all connections of its pool while they
+ * wait for the node. If a HikariCP pool is exhausted, this class therefore opens a connection beside the pool, with the
+ * pool's settings. HikariCP is not a dependency, so its public methods are called by reflection. Thread-safe.
+ */
+final class Connections {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Connections.class);
+    private static final String HIKARI = "com.zaxxer.hikari.HikariDataSource";
+
+    /** The class of the SQL states that report rejected credentials. */
+    private static final String INVALID_AUTHORIZATION = "28";
+
+    private final DataSource dataSource;
+    private final @Nullable Class<?> hikariType;
+
+    /** The catalog and the schema of the connections from the data source, or null if none was borrowed yet. */
+    private volatile @Nullable List<@Nullable String> location;
+
+    /** Whether connections beside the pool are known not to work. Repeated failed logins could lock the account. */
+    private volatile boolean onlyPool;
+
+    Connections(DataSource dataSource) {
+        this.dataSource = dataSource;
+        this.hikariType = findHikari(dataSource);
+    }
+
+    private static @Nullable Class<?> findHikari(DataSource dataSource) {
+        try {
+            return Class.forName(HIKARI, false, dataSource.getClass().getClassLoader());
+        } catch (ClassNotFoundException | LinkageError e) {
+            return null;
+        }
+    }
+
+    Connection open() throws SQLException {
+        Connection own = hikariType == null || onlyPool ? null : openIfExhausted(hikariType);
+        return own != null ? own : dataSource.getConnection();
+    }
+
+    /** Remembers where the tables are. The connection must be in auto-commit mode. */
+    void inspect(Connection connection) throws SQLException {
+        if (hikariType != null && location == null) {
+            location = locationOf(connection);
+        }
+    }
+
+    private static List<@Nullable String> locationOf(Connection connection) throws SQLException {
+        return Arrays.asList(connection.getCatalog(), connection.getSchema());
+    }
+
+    private @Nullable Connection openIfExhausted(Class<?> type) {
+        try {
+            // A wrapper may select another schema than the pool's, which only a borrowed connection reveals.
+            if (!type.isInstance(dataSource) && (location == null || !dataSource.isWrapperFor(type))) {
+                return null;
+            }
+            Object hikari = dataSource.unwrap(type);
+            Object pool = get(hikari, "getHikariPoolMXBean");
+            return pool == null || Boolean.TRUE.equals(get(hikari, "isClosed")) || !isExhausted(hikari, pool)
+                    ? null
+                    : openBeside(hikari, pool);
+        } catch (SQLException | ReflectiveOperationException | RuntimeException e) {
+            if (e instanceof SQLException failure
+                    && String.valueOf(failure.getSQLState()).startsWith(INVALID_AUTHORIZATION)) {
+                onlyPool = true;
+            }
+            LOG.debug("Cannot connect beside the pool, so the statement waits for the pool.", e);
+            return null;
+        }
+    }
+
+    private static boolean isExhausted(Object hikari, Object pool) throws ReflectiveOperationException {
+        return count(pool, "getThreadsAwaitingConnection") > 0
+                || count(pool, "getActiveConnections") >= count(hikari, "getMaximumPoolSize");
+    }
+
+    private Connection openBeside(Object hikari, Object pool) throws SQLException, ReflectiveOperationException {
+        DataSource driver = (DataSource) Objects.requireNonNull(get(pool, "getUnwrappedDataSource"));
+        Connection connection = get(hikari, "getUsername") instanceof String user
+                ? driver.getConnection(user, (String) get(hikari, "getPassword"))
+                : driver.getConnection();
+        try {
+            connection.setAutoCommit(true);
+            if (get(hikari, "getCatalog") instanceof String catalog) {
+                connection.setCatalog(catalog);
+            }
+            if (get(hikari, "getSchema") instanceof String schema) {
+                connection.setSchema(schema);
+            }
+            if (get(hikari, "getConnectionInitSql") instanceof String sql) {
+                try (Statement statement = connection.createStatement()) {
+                    statement.execute(sql);
+                }
+            }
+            List<@Nullable String> expected = location;
+            if (expected != null && !expected.equals(locationOf(connection))) {
+                onlyPool = true;
+                throw new SQLException("the connection leads to another schema than the pool's connections");
+            }
+            return connection;
+        } catch (SQLException | ReflectiveOperationException | RuntimeException e) {
+            connection.close();
+            throw e;
+        }
+    }
+
+    private static int count(Object target, String getter) throws ReflectiveOperationException {
+        return (Integer) Objects.requireNonNull(get(target, getter));
+    }
+
+    private static @Nullable Object get(Object target, String getter) throws ReflectiveOperationException {
+        return target.getClass().getMethod(getter).invoke(target);
+    }
+}

@@ -1,0 +1,46 @@
+package io.elastickv.embedded.internal.node.disposable;
+
+import java.util.Set;
+
+/**
+ * Breaks a deadlock between the node and its callers. A shard may need the meeting place in order to continue, while
+ * the threads that wait for the shard hold all connections to the meeting place. If a call to the meeting place stalls,
+ * the blocking calls to such shards therefore fail at once. Not thread-safe.
+ */
+final class CallerShedding {
+
+    private static final String REASON =
+            "the shard cannot continue until the meeting place answers. The call fails early,"
+                    + " because waiting callers may hold the database connections that the node needs";
+
+    /** A decision takes several calls, which must not each wait for the callers to give way. */
+    private static final long AFTER_STALL_NANOS = 3_000_000_000L;
+
+    private final NodeAccess node;
+    private final RecordStore records;
+    private final MeetingLoop loop;
+    private long untilNanos = System.nanoTime();
+    private boolean active;
+
+    CallerShedding(NodeAccess node, RecordStore records, MeetingLoop loop) {
+        this.node = node;
+        this.records = records;
+        this.loop = loop;
+    }
+
+    /** Must be called several times per second. */
+    void tick() {
+        long now = System.nanoTime();
+        if (records.isStalled()) {
+            untilNanos = now + AFTER_STALL_NANOS;
+        }
+        boolean starved = now - untilNanos < 0;
+        Set<Integer> missing = starved ? node.watch().missing().keySet() : Set.of();
+        boolean fenced = starved && loop.isFenced() && loop.startup().isOver();
+        boolean sheds = fenced || !missing.isEmpty();
+        if (sheds || active) {
+            node.context().router().shedCallers(shard -> fenced || missing.contains(shard), REASON);
+        }
+        active = sheds;
+    }
+}
