@@ -40,9 +40,9 @@ import org.springframework.core.env.Environment;
  * elastickv.meeting-place=jdbc
  * </pre>
  *
- * <p>The application's startup does not wait for the cluster to form. At shutdown, the web server first completes its
- * requests, and the beans that depend on the node are destroyed. The node closes after both, and before the
- * {@code DataSource} of its meeting place.
+ * <p>The application's startup waits for the cluster only if the node is disposable or {@code elastickv.await-cluster}
+ * is set. At shutdown, the web server first completes its requests, and the beans that depend on the node are
+ * destroyed. The node closes after both, and before the {@code DataSource} of its meeting place.
  */
 @AutoConfiguration(before = ApplicationAvailabilityAutoConfiguration.class)
 @ConditionalOnProperty(name = "elastickv.enabled", matchIfMissing = true)

@@ -31,6 +31,8 @@ import org.springframework.util.unit.DataSize;
  * @param acceptLossAutomatically Whether disposable nodes continue from the best remaining copy after the loss of a
  *     majority, without an operator. Acknowledged writes may then be lost.
  * @param handOverTimeout Maximum time for which a stopping disposable node hands over its data. Default: 25s.
+ * @param awaitCluster Maximum time for which the startup of the application waits until the node serves requests.
+ *     Default: 2m for a disposable node, and 0s for other nodes.
  * @param generateSharedSecret Whether the nodes encrypt their traffic with a secret that they generate and keep in the
  *     meeting place.
  * @param name Name of the node. Must be unique in the cluster and the same at every start. Required, except for a
@@ -82,6 +84,7 @@ record ElastickvProperties(
         @Nullable Backup backup,
         boolean acceptLossAutomatically,
         @Nullable Duration handOverTimeout,
+        @Nullable Duration awaitCluster,
         boolean generateSharedSecret,
         @Nullable String name,
         @Nullable String dataDirectory,

@@ -42,7 +42,7 @@ final class MeetingPlaces implements DisposableBean {
      */
     Optional<MeetingPlace> find(@Nullable String property, @Nullable String clusterName) {
         String location = property == null ? "" : property.strip();
-        boolean jdbc = location.equalsIgnoreCase("jdbc");
+        boolean jdbc = isDatabase(property);
         if (clusterName != null && !jdbc) {
             throw new IllegalArgumentException("cluster-name applies only to meeting-place=jdbc. In a bucket or a"
                     + " directory, give each cluster its own path instead.");
@@ -62,6 +62,10 @@ final class MeetingPlaces implements DisposableBean {
             return Optional.of(database(clusterName));
         }
         return Optional.of(StringUtils.startsWithIgnoreCase(location, "s3:") ? bucket(location) : directory(location));
+    }
+
+    static boolean isDatabase(@Nullable String property) {
+        return property != null && property.strip().equalsIgnoreCase("jdbc");
     }
 
     private MeetingPlace database(@Nullable String clusterName) {

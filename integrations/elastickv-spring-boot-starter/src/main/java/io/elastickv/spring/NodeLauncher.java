@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -74,7 +75,7 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
         meetingPlaces.find(properties.meetingPlace(), properties.clusterName()).ifPresent(builder::meetingPlace);
         customize(builder);
         if (!builder.isUnconfigured()) {
-            return share(builder);
+            return startConfigured(builder);
         }
         checkDevelopmentIsAllowed(test);
         builder.name(DEVELOPMENT_NAME).port(Objects.requireNonNullElse(properties.port(), 0));
@@ -88,6 +89,25 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
                 directory,
                 HOW_TO_FORM_A_CLUSTER);
         return share(builder.dataDirectory(directory));
+    }
+
+    private ElastickvNode startConfigured(Elastickv builder) {
+        Duration wait = Objects.requireNonNullElse(
+                properties.awaitCluster(), properties.disposable() ? ClusterWait.DISPOSABLE_DEFAULT : Duration.ZERO);
+        if (wait.isNegative()) {
+            throw new IllegalArgumentException("await-cluster must not be negative; use 0s to start without waiting");
+        }
+        ElastickvNode node = share(builder);
+        String application = environment.getProperty("spring.application.name", "");
+        if (!application.isBlank()
+                && properties.clusterName() == null
+                && MeetingPlaces.isDatabase(properties.meetingPlace())) {
+            SharedDatabaseWarning.watch(node.cluster(), application);
+        }
+        if (!wait.isZero()) {
+            ClusterWait.await(node, wait, properties.acceptLossAutomatically());
+        }
+        return node;
     }
 
     /** Names the places in which the application configures the node, for an error message. */

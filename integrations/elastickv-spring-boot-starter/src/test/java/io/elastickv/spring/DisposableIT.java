@@ -20,6 +20,7 @@ import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,6 +30,8 @@ import org.springframework.boot.test.context.ConfigDataApplicationContextInitial
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.SpringBootTestContextBootstrapper;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 
 /** Tests the properties for disposable instances, with H2 as the application's database. */
@@ -102,6 +105,29 @@ class DisposableIT {
         disposable
                 .withBean(MeetingPlace.class, () -> MeetingPlace.directory(directory))
                 .run(context -> assertThat(store(context).get(KEY)).isPresent());
+    }
+
+    @Test
+    void theApplicationStartsOnlyWhenTheNodeIsInItsCluster() {
+        inDatabase()
+                .run(context -> assertThat(
+                                context.getBean(ElastickvNode.class).cluster().shards())
+                        .isNotEmpty());
+    }
+
+    @Test
+    @Tag("ci")
+    @ExtendWith(OutputCaptureExtension.class)
+    void twoApplicationsThatShareTheDefaultClusterBothWarn(CapturedOutput log) {
+        inDatabase()
+                .withPropertyValues("spring.application.name=shop")
+                .run(shop -> inDatabase()
+                        .withPropertyValues("spring.application.name=billing")
+                        .run(billing -> await().atMost(PATIENCE)
+                                .untilAsserted(() -> assertThat(log.getAll())
+                                        .contains(
+                                                "applications shop and billing share",
+                                                "applications billing and shop share"))));
     }
 
     /** Stands for {@code schema.sql}. The tests make the bean lazy, so that Spring does not create it first. */
@@ -182,6 +208,7 @@ class DisposableIT {
     @CsvSource({
         "backup.interval=0s, backups",
         "backup.retained=0, backups",
+        "await-cluster=-1s, await-cluster must not be negative",
         "hand-over-timeout=-1s, handOverTimeout",
         "cluster-name=${UNSET}, unresolved placeholder"
     })
