@@ -66,22 +66,25 @@
         <jgroups.version>5.5.7.Final</jgroups.version>
         <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>
         <chronicle-map.version>2026.1</chronicle-map.version>
-        <chronicle-core.version>2026.3</chronicle-core.version>
-        <chronicle-bytes.version>2026.3</chronicle-bytes.version>
+        <chronicle-core.version>2026.5</chronicle-core.version>
+        <chronicle-bytes.version>2026.4</chronicle-bytes.version>
+        <chronicle-wire.version>2026.7</chronicle-wire.version>
+        <chronicle-posix.version>2026.3</chronicle-posix.version>
+        <jnr-ffi.version>2.3.7</jnr-ffi.version>
         <jna.version>5.19.1</jna.version>
         <rocksdb.version>11.8.1</rocksdb.version>
         <slf4j.version>2.0.20</slf4j.version>
         <logback.version>1.5.38</logback.version>
-        <netty.version>4.1.140.Final</netty.version>
+        <netty.version>4.1.142.Final</netty.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
         <commons-rng.version>1.6</commons-rng.version>
-        <caffeine.version>3.2.2</caffeine.version>
+        <caffeine.version>3.2.4</caffeine.version>
         <jctools.version>4.0.7</jctools.version>
         <picocli.version>4.7.7</picocli.version>
         <jline.version>3.30.16</jline.version>
         <spring-boot-3.version>3.5.16</spring-boot-3.version>
         <spring-boot-4.version>4.2.0</spring-boot-4.version>
-        <jackson.version>2.21.4</jackson.version>
+        <jackson.version>2.21.10</jackson.version>
         <kryo.version>5.7.1</kryo.version>
         <protobuf.version>4.32.1</protobuf.version>
         <aws-sdk.version>2.61.4</aws-sdk.version>
@@ -266,10 +269,15 @@
                         <groupId>net.openhft</groupId>
                         <artifactId>chronicle-analytics</artifactId>
                     </exclusion>
+                    <!-- This library is excluded, because it loads JNA, whose cleaner thread never ends and keeps
+                         the application's class loader alive. Only Chronicle's own threads use the library. -->
+                    <exclusion>
+                        <groupId>net.openhft</groupId>
+                        <artifactId>affinity</artifactId>
+                    </exclusion>
                 </exclusions>
             </dependency>
-            <!-- The dependencies of Chronicle Map request different versions of these two libraries. The newest
-                 requested version is used. -->
+            <!-- Chronicle Map requests older versions of these libraries. -->
             <dependency>
                 <groupId>net.openhft</groupId>
                 <artifactId>chronicle-core</artifactId>
@@ -285,6 +293,55 @@
                 <groupId>net.openhft</groupId>
                 <artifactId>chronicle-bytes</artifactId>
                 <version>${chronicle-bytes.version}</version>
+                <exclusions>
+                    <exclusion>
+                        <groupId>net.openhft</groupId>
+                        <artifactId>chronicle-analytics</artifactId>
+                    </exclusion>
+                </exclusions>
+            </dependency>
+            <dependency>
+                <groupId>net.openhft</groupId>
+                <artifactId>chronicle-wire</artifactId>
+                <version>${chronicle-wire.version}</version>
+                <exclusions>
+                    <exclusion>
+                        <groupId>net.openhft</groupId>
+                        <artifactId>chronicle-analytics</artifactId>
+                    </exclusion>
+                    <exclusion>
+                        <groupId>net.openhft</groupId>
+                        <artifactId>affinity</artifactId>
+                    </exclusion>
+                </exclusions>
+            </dependency>
+            <dependency>
+                <groupId>net.openhft</groupId>
+                <artifactId>posix</artifactId>
+                <version>${chronicle-posix.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>com.github.jnr</groupId>
+                <artifactId>jnr-ffi</artifactId>
+                <version>${jnr-ffi.version}</version>
+                <exclusions>
+                    <exclusion>
+                        <groupId>org.ow2.asm</groupId>
+                        <artifactId>asm-analysis</artifactId>
+                    </exclusion>
+                    <exclusion>
+                        <groupId>org.ow2.asm</groupId>
+                        <artifactId>asm-commons</artifactId>
+                    </exclusion>
+                    <exclusion>
+                        <groupId>org.ow2.asm</groupId>
+                        <artifactId>asm-tree</artifactId>
+                    </exclusion>
+                    <exclusion>
+                        <groupId>org.ow2.asm</groupId>
+                        <artifactId>asm-util</artifactId>
+                    </exclusion>
+                </exclusions>
             </dependency>
             <dependency>
                 <groupId>net.java.dev.jna</groupId>
@@ -681,6 +738,7 @@
                                 <bannedDependencies>
                                     <excludes>
                                         <exclude>net.openhft:chronicle-analytics</exclude>
+                                        <exclude>net.openhft:affinity</exclude>
                                         <exclude>commons-logging:commons-logging</exclude>
                                         <exclude>log4j:log4j</exclude>
                                         <exclude>org.apache.logging.log4j:log4j-core</exclude>

@@ -54,8 +54,29 @@
             <groupId>net.openhft</groupId>
             <artifactId>chronicle-map</artifactId>
         </dependency>
-        <!-- Chronicle Map asks for JNA 5.5.0, which lacks Apple Silicon and would displace the JNA of other libraries.
-             Managed versions do not reach the application, so these dependencies are direct. -->
+        <!-- Chronicle Map asks for old versions of these libraries, which would displace the versions that other
+             libraries need. For example, JNA 5.5.0 lacks Apple Silicon. Managed versions do not reach the application,
+             so these dependencies are direct. -->
+        <dependency>
+            <groupId>net.openhft</groupId>
+            <artifactId>chronicle-core</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>net.openhft</groupId>
+            <artifactId>chronicle-bytes</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>net.openhft</groupId>
+            <artifactId>chronicle-wire</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>net.openhft</groupId>
+            <artifactId>posix</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>com.github.jnr</groupId>
+            <artifactId>jnr-ffi</artifactId>
+        </dependency>
         <dependency>
             <groupId>net.java.dev.jna</groupId>
             <artifactId>jna</artifactId>
