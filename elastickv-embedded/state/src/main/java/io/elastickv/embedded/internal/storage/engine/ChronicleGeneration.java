@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import net.openhft.chronicle.core.OS;
 import net.openhft.chronicle.hash.Data;
+import net.openhft.chronicle.hash.impl.VanillaChronicleHash;
 import net.openhft.chronicle.hash.serialization.impl.ByteArrayDataAccess;
 import net.openhft.chronicle.map.ChronicleMap;
 import net.openhft.chronicle.map.ChronicleMapBuilder;
@@ -11,6 +12,8 @@ import net.openhft.chronicle.map.ExternalMapQueryContext;
 import net.openhft.chronicle.map.MapAbsentEntry;
 import net.openhft.chronicle.map.MapEntry;
 import net.openhft.chronicle.map.MapSegmentContext;
+import net.openhft.posix.MAdviseFlag;
+import net.openhft.posix.PosixAPI;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -292,8 +295,30 @@ final class ChronicleGeneration {
     }
 
     void close() {
+        if (map.isOpen() && map instanceof VanillaChronicleHash<?, ?, ?, ?> hash) {
+            // Tiers are numbered from 1: first one tier for each segment, and then the extra tiers.
+            long tiers = map.segments() + hash.globalMutableState().getExtraTiersInUse();
+            for (long tier = 1; tier <= tiers; tier++) {
+                discardPages(hash.tierIndexToBaseAddr(tier), hash.tierSize);
+            }
+        }
         map.close();
         NativeHeap.freed(peakBytes);
+    }
+
+    /**
+     * Returns the pages of a block that is about to be freed to the operating system. A map is mostly unwritten
+     * reserve, which costs no memory in a fresh block. If the C library reused written pages for the next map, that
+     * reserve would be resident too, and the node would have less room for data after each resize.
+     */
+    private static void discardPages(long address, long bytes) {
+        long pageMask = -(long) OS.pageSize();
+        long first = (address + ~pageMask) & pageMask;
+        long end = (address + bytes) & pageMask;
+        if (OS.isLinux() && first < end) {
+            // If the native library of PosixAPI cannot be loaded, the call does nothing.
+            PosixAPI.posix().madvise(first, end - first, MAdviseFlag.MADV_DONTNEED);
+        }
     }
 
     /** A {@link Reader} that returns a copy of the bytes. */
