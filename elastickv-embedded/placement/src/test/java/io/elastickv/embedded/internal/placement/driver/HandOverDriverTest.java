@@ -144,6 +144,22 @@ class HandOverDriverTest {
     }
 
     @Test
+    void aCopyForAStoppingNodeSurvivesAPauseOfItsTarget() {
+        rig.world.addNode("new");
+        rig.request(join("new", "10.0.1.1"));
+        await(1_000, () -> !rig.state().running().isEmpty());
+        drain("n1");
+        rig.world.kill("new");
+
+        rig.rounds((int) (GRACE_MILLIS / 2 / DriverRig.TICK_MILLIS));
+        assertThat(rig.ended).noneMatch(past -> past.outcome() == PastOperation.Outcome.UNDONE);
+
+        // A target that stays silent delays the stop only until its grace period ends.
+        stop("n1");
+        assertAllGroupsAreOn("n2", "n3");
+    }
+
+    @Test
     void aHandOverCompletesWhereverTheDriverIsKilled() {
         rig.killAt(-1);
         stop("n1", "n2");

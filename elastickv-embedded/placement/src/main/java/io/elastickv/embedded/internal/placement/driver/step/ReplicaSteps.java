@@ -79,8 +79,9 @@ final class ReplicaSteps implements Steps {
         if (target == null) {
             return startRollback(operation, task, context, "node " + node + " is no longer a member of the cluster");
         }
-        // A short pause of the target does not discard the copy, unless a stopping node is waiting for the shard.
-        if (context.isDeparting(node) || (context.isFading(node) && context.awaitsHandOver(task))) {
+        // A short pause of the target does not discard the copy. Otherwise a target that is short of processor time
+        // would have to start over after each pause, and would never finish.
+        if (context.isDeparting(node)) {
             return withdraw(operation, context, "the disposable node " + node + " is stopping or does not answer");
         }
         Answer answer = attempt.recordAnswer(
