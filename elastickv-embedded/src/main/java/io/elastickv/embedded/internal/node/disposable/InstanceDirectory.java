@@ -12,6 +12,8 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.UserPrincipal;
+import java.time.Duration;
+import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +26,9 @@ public final class InstanceDirectory {
 
     private static final Logger LOG = LoggerFactory.getLogger(InstanceDirectory.class);
     private static final String PREFIX = "elastickv-instance-";
+
+    /** The longest time that a starting node is assumed to need from creating its directory to locking it. */
+    private static final Duration LONGEST_START = Duration.ofHours(1);
 
     private final @Nullable MeetingPlace place;
 
@@ -114,8 +119,8 @@ public final class InstanceDirectory {
                 return false;
             }
 
-            // A directory without a cluster may belong to a node that is starting right now.
             if (!NodeDirectory.hasCluster(left)) {
+                discardIfAbandoned(left);
                 return false;
             }
             try (DirectoryLock lock = DirectoryLock.tryLock(left)) {
@@ -135,6 +140,27 @@ public final class InstanceDirectory {
             LOG.debug("Cannot inspect {}.", left, e);
         }
         return false;
+    }
+
+    /** Deletes a temporary directory whose node has ended before it joined a cluster. */
+    private static void discardIfAbandoned(Path left) {
+        try {
+            // A node locks its directory before it writes its identity. Until then, only the directory's age tells an
+            // ended node from a starting node.
+            Instant modified = Files.getLastModifiedTime(left).toInstant();
+            if (!DataDirectory.hasNode(left) && modified.plus(LONGEST_START).isAfter(Instant.now())) {
+                return;
+            }
+            try (DirectoryLock lock = DirectoryLock.tryLock(left)) {
+                if (lock == null || NodeDirectory.hasCluster(left)) {
+                    return;
+                }
+                empty(left);
+            }
+            deleteQuietly(left);
+        } catch (IOException e) {
+            LOG.debug("Cannot delete {}.", left, e);
+        }
     }
 
     private boolean isListed(Path directory) throws IOException {
@@ -196,8 +222,9 @@ public final class InstanceDirectory {
     }
 
     /**
-     * Deletes the temporary directories beside {@code own} whose nodes the cluster has removed. A start cannot decide
-     * that from the record, which also lacks a member that joined while the meeting place was down.
+     * Deletes the temporary directories beside {@code own} whose nodes the cluster has removed or has never admitted. A
+     * start cannot detect a removal from the record, which also lacks a member that joined while the meeting place was
+     * down.
      */
     static void discardReplaced(Path own, ClusterLayout current) {
         if (!isTemporary(own)) {
@@ -206,7 +233,12 @@ public final class InstanceDirectory {
         try (DirectoryStream<Path> all = Files.newDirectoryStream(own.resolveSibling("."), PREFIX + "*")) {
             UserPrincipal user = Files.getOwner(own);
             for (Path left : all) {
-                if (isDirectoryOf(left, user) && isReplaced(left, current)) {
+                if (!isDirectoryOf(left, user)) {
+                    continue;
+                }
+                if (!NodeDirectory.hasCluster(left)) {
+                    discardIfAbandoned(left);
+                } else if (isReplaced(left, current)) {
                     discard(left);
                 }
             }

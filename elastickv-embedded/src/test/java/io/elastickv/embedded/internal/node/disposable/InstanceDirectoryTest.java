@@ -66,6 +66,29 @@ class InstanceDirectoryTest {
     }
 
     @Test
+    void theDirectoryOfANodeWithoutAClusterIsDeletedOnceThatNodeHasEnded() throws IOException {
+        Path joining = choose(null);
+        try (NodeDirectory running = NodeDirectory.open(joining, "c")) {
+            choose(null);
+            assertThat(NodeDirectory.peek(joining).nodeId()).isEqualTo(running.nodeId());
+        }
+
+        choose(null);
+        assertThat(joining).doesNotExist();
+    }
+
+    @Test
+    void aDirectoryThatNoNodeHasOpenedIsDeletedOnlyWhenItIsOld() throws IOException {
+        Path old = choose(null);
+        Path starting = choose(null);
+        Files.setLastModifiedTime(old, FileTime.fromMillis(0));
+
+        InstanceDirectory.discardReplaced(left, layout);
+        assertThat(old).doesNotExist();
+        assertThat(starting).isEmptyDirectory();
+    }
+
+    @Test
     void aStartWaitsForTheMeetingPlaceAndResumesTheDirectory() {
         AtomicInteger calls = new AtomicInteger();
         MeetingPlace late = Stubs.of(MeetingPlace.class, (proxy, method, arguments) -> {
