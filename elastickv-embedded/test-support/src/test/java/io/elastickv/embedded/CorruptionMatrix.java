@@ -83,6 +83,8 @@ public final class CorruptionMatrix implements AutoCloseable {
     private final Map<String, Integer> inflicted = new TreeMap<>();
     private final ListAppender<ILoggingEvent> said = new ListAppender<>();
     private final Logger logger = (Logger) LoggerFactory.getLogger("io.elastickv");
+    private final Logger fetches =
+            (Logger) LoggerFactory.getLogger("io.elastickv.embedded.internal.node.checkpoint.SnapshotFetch");
     private final boolean verbose;
     private final List<String> complaints = new ArrayList<>();
     private @Nullable Damage last;
@@ -94,6 +96,7 @@ public final class CorruptionMatrix implements AutoCloseable {
         this.verbose = verbose;
         said.start();
         logger.setLevel(Level.INFO);
+        fetches.setLevel(Level.DEBUG); // A fetched snapshot shows that the peers have repaired the damage.
         logger.setAdditive(false);
         logger.addAppender(said);
         this.cluster = LocalCluster.builder()
@@ -400,6 +403,7 @@ public final class CorruptionMatrix implements AutoCloseable {
         logger.detachAppender(said);
         logger.setAdditive(true);
         logger.setLevel(null);
+        fetches.setLevel(null);
         cluster.close();
     }
 }

@@ -126,7 +126,7 @@ public final class BackupService implements Backups, AutoCloseable {
         Objects.requireNonNull(listener, "listener");
         Path target = resolve(file);
         BackupInfo info = export(target, Bytes.empty(), timeout, listener);
-        LOG.info("exported {} entries of {} shards to {}", info.entries(), info.shards(), target);
+        LOG.debug("exported {} entries of {} shards to {}", info.entries(), info.shards(), target);
         return info;
     }
 

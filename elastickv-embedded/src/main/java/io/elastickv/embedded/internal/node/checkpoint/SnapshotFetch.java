@@ -393,7 +393,7 @@ final class SnapshotFetch {
             long committedNanos = host.nanos.getAsLong();
             double seconds = Math.max(1e-6, (receivedNanos - startedNanos) / 1e9);
             double megabytes = manifest.totalBytes() / 1e6;
-            LOG.info(
+            LOG.debug(
                     "{}: fetched the state as of entry {} from {}: {} MB in {} s, {} MB/s; checked in {} ms",
                     GroupName.of(group),
                     manifest.index(),

@@ -153,7 +153,7 @@ public final class SnapshotServer {
         leases.put(lease.id, lease);
         if (manifest.index() != open.haveIndex()) {
             figures.serving();
-            LOG.info(
+            LOG.debug(
                     "{}: node {} fetches the state as of entry {}, {} bytes",
                     GroupName.of(open.group()),
                     from,

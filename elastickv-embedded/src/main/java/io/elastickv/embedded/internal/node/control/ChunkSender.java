@@ -92,7 +92,7 @@ final class ChunkSender {
         if (bytes <= sizes.commandBytes()) {
             send(request, SlotMoves.encoded(whole), ended, ended);
         } else if (version.isActive(ClusterFeature.MERGES)) {
-            LOG.info(
+            LOG.debug(
                     "shard {}: slots {} to {} hold {} bytes, which exceeds one log entry, so they are moved in parts",
                     request.shard(),
                     request.first(),

@@ -306,7 +306,7 @@ public final class ReplicaChanges {
             @Override
             public void committed() {
                 lastProblems.remove(shard);
-                LOG.info("node {}: {}: {} is committed", self, GroupName.of(shard), change);
+                LOG.debug("node {}: {}: {} is committed", self, GroupName.of(shard), change);
                 then.run();
             }
 
@@ -318,7 +318,7 @@ public final class ReplicaChanges {
 
             @Override
             public void unknown() {
-                LOG.info(
+                LOG.debug(
                         "node {}: {}: the leadership was lost before {} was committed",
                         self,
                         GroupName.of(shard),
@@ -393,7 +393,7 @@ public final class ReplicaChanges {
     private void recordProblem(int shard, String why) {
         // Log each reason only once, because the step is retried several times per second.
         if (!why.equals(lastProblems.put(shard, why))) {
-            LOG.info("node {}: {}: {}", self, GroupName.of(shard), why);
+            LOG.debug("node {}: {}: {}", self, GroupName.of(shard), why);
         }
     }
 

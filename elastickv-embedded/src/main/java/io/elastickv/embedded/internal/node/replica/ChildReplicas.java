@@ -118,7 +118,7 @@ final class ChildReplicas {
             if (register.key(shard) == null && !register.admit(handed)) {
                 handed.drop();
                 handed.settle();
-                LOG.info("node {}: shard {} was split off and has no replica on this node", self, shard);
+                LOG.debug("node {}: shard {} was split off and has no replica on this node", self, shard);
                 return;
             }
             ShardHost present = hosts.get(shard);
@@ -167,7 +167,7 @@ final class ChildReplicas {
         // log creates the replica again.
         saveChildren();
         checkChildren();
-        LOG.info(
+        LOG.debug(
                 "node {}: created the replica of shard {}, which was split off from shard {}: {}",
                 self,
                 shard,

@@ -290,7 +290,7 @@ public final class LocalReplicas {
             throw e;
         }
         start(host, group -> {});
-        LOG.info("node {}: created a replica of {} with key {}", self, GroupName.of(shard), key.text());
+        LOG.debug("node {}: created a replica of {} with key {}", self, GroupName.of(shard), key.text());
         return key;
     }
 
@@ -480,7 +480,7 @@ public final class LocalReplicas {
     private void remove(int shard, long version) {
         removal.begin(shard);
         register.remove(shard, version);
-        LOG.info(
+        LOG.debug(
                 "node {}: the replica of {} was removed from its group, so its data is deleted",
                 self,
                 GroupName.of(shard));

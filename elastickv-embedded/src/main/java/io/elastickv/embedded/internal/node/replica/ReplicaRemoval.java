@@ -64,7 +64,7 @@ final class ReplicaRemoval {
         for (int shard : shards) {
             GroupLog group = log.group(shard);
             if (group.lastIndex() > 0 || !group.hardState().equals(HardState.INITIAL)) {
-                LOG.info(
+                LOG.debug(
                         "node {}: completing the removal of the replica of {}, which the last run left unfinished",
                         self,
                         GroupName.of(shard));
