@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.replica;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.files.FileErrors;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
+import io.elastickv.embedded.internal.raft.ApplyGate;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.raft.contract.StartingPoint;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
@@ -15,6 +16,7 @@ import io.elastickv.embedded.internal.raft.core.model.TermRun;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
+import io.elastickv.embedded.internal.shard.Prefetch;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SplitHost;
 import io.elastickv.embedded.internal.storage.DiskAccess;
@@ -376,7 +378,11 @@ public final class ShardRecovery {
                 throw new IllegalStateException(
                         GroupName.of(group) + ": the log has no entry " + (applied + 1) + " of " + last);
             }
-            for (LogEntry entry : entries) {
+            for (int i = 0; i < entries.size(); i++) {
+                if (i % ApplyGate.READ_AHEAD == 0) {
+                    loadData(entries.subList(i, Math.min(entries.size(), i + ApplyGate.READ_AHEAD)));
+                }
+                LogEntry entry = entries.get(i);
                 if (entry.kind() == EntryKind.COMMAND) {
                     awaitWriteBuffers();
                     machine.apply(entry.index(), entry.payload());
@@ -388,6 +394,19 @@ public final class ShardRecovery {
                 replayed++;
                 replayedBytes += entry.payload().length + ENTRY_OVERHEAD_BYTES;
             }
+        }
+    }
+
+    private void loadData(List<LogEntry> entries) {
+        DiskAccess disk = machine.store().disk();
+        if (disk != null) {
+            Prefetch.beforeReplaying(
+                    machine.state(),
+                    disk,
+                    entries.stream()
+                            .filter(entry -> entry.kind() == EntryKind.COMMAND)
+                            .map(LogEntry::payload)
+                            .toList());
         }
     }
 

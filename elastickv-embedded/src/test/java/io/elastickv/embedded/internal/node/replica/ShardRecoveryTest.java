@@ -24,7 +24,9 @@ import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.raft.log.SyncMode;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
+import io.elastickv.embedded.internal.shard.SlowDisk;
 import io.elastickv.embedded.internal.shard.StateCapture;
+import io.elastickv.embedded.internal.shard.session.SessionLimits;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
@@ -33,6 +35,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -182,6 +185,22 @@ class ShardRecoveryTest {
         byte[] content = files.content(file);
         content[content.length / 2] ^= 1;
         files.put(file, content);
+    }
+
+    @Test
+    void aReplayOnDiskSpreadsItsReadsOverTheReaders() throws IOException {
+        history(200, 200);
+        start();
+        List<Runnable> tasks = new ArrayList<>();
+        SlowDisk disk = new SlowDisk(new SplittableRandom(1), tasks::add, error -> {});
+        machine = new ShardStateMachine(
+                GROUP, 1, SlotRanges.of(0, 16383), disk.wrap(machine.store().newEmpty(0, 16383)), SessionLimits.FIRST);
+        open.add(machine);
+
+        recover(false);
+
+        assertThat(counter()).isEqualTo(200);
+        assertThat(tasks).hasSizeGreaterThan(8);
     }
 
     @Test

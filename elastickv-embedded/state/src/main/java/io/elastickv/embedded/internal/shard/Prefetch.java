@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.storage.engine.StorageException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,9 @@ public final class Prefetch {
     private static final int MAX_TASKS = 4;
 
     private static final int MIN_READS_PER_TASK = 8;
+
+    /** No requests compete with a replay, so a replay uses more threads. */
+    private static final int MAX_REPLAY_TASKS = 16;
 
     private Prefetch() {}
 
@@ -60,6 +64,34 @@ public final class Prefetch {
         }
         following.get().forEach(later -> reads.add(CommandCodec.decode(later).command()));
         return writable.thenCompose(ready -> load(disk, reads.all()));
+    }
+
+    /**
+     * Loads the data of commands that a recovery is about to replay, with many reads in parallel. Blocks. The calling
+     * thread reads too, so the method does not depend on a free reader thread.
+     */
+    public static void beforeReplaying(AppliedState state, DiskAccess disk, List<byte[]> envelopes) {
+        ExpectedReads expected = new ExpectedReads(state, disk);
+        envelopes.forEach(envelope -> expected.add(CommandCodec.decode(envelope).command()));
+        List<Runnable> reads = expected.all();
+        AtomicInteger next = new AtomicInteger();
+        Semaphore finished = new Semaphore(0);
+        Runnable task = () -> {
+            for (int i = next.getAndIncrement(); i < reads.size(); i = next.getAndIncrement()) {
+                try {
+                    reads.get(i).run();
+                } catch (StorageException e) {
+                    // Applying the command reports the failure.
+                } finally {
+                    finished.release();
+                }
+            }
+        };
+        for (int i = 1; i < Math.min(MAX_REPLAY_TASKS, reads.size() / MIN_READS_PER_TASK); i++) {
+            disk.readers().execute(task);
+        }
+        task.run();
+        finished.acquireUninterruptibly(reads.size());
     }
 
     private static boolean splitsStore(AppliedState state, Command command) {
