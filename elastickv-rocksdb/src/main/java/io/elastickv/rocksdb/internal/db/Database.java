@@ -37,6 +37,7 @@ public final class Database implements Source, AutoCloseable {
     private final Flushes flushes;
     private final PendingWrites pending;
     private final References references;
+    private final CacheAttempts attempts = new CacheAttempts();
     private volatile SlotSpan slots;
     private volatile @Nullable StorageException failure;
 
@@ -65,8 +66,21 @@ public final class Database implements Source, AutoCloseable {
 
     @Override
     public byte @Nullable [] get(byte[] row) {
-        ReadOptions options = readOptions();
-        return this.<byte @Nullable []>call(rocks -> rocks.get(options, row));
+        if (!CachedReads.areRequired()) {
+            return this.<byte @Nullable []>call(rocks -> rocks.get(node.tuning.reads, row));
+        }
+        if (!attempts.isWorthwhile()) {
+            NativeHeap.freed(Tuning.BLOCK_BYTES); // Loading the block will evict another block.
+            throw new CachedReads.Miss();
+        }
+        try {
+            byte[] value = this.<byte @Nullable []>call(rocks -> rocks.get(node.tuning.cachedReads, row));
+            attempts.succeeded();
+            return value;
+        } catch (CachedReads.Miss e) {
+            attempts.failed();
+            throw e;
+        }
     }
 
     @Override
