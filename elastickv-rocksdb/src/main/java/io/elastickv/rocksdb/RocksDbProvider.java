@@ -10,6 +10,7 @@ import io.elastickv.rocksdb.internal.store.RocksLoader;
 import io.elastickv.rocksdb.internal.store.RocksStore;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.function.BooleanSupplier;
 
 /** The service through which a node finds this module. Applications do not use this class. */
 public final class RocksDbProvider implements DiskStorage.Provider {
@@ -28,6 +29,11 @@ public final class RocksDbProvider implements DiskStorage.Provider {
             @Override
             public ShardStore newStore(int first, int last) {
                 return new RocksStore(databases, first, last);
+            }
+
+            @Override
+            public void useSecondFormatWhen(BooleanSupplier condition) {
+                databases.format.useSecondWhen(condition);
             }
 
             @Override

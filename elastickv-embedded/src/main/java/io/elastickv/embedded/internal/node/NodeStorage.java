@@ -84,7 +84,7 @@ public final class NodeStorage implements AutoCloseable {
         this.log = log;
         this.hosts = context.hosts();
         this.threads = context.threads();
-        this.stores = NodeStores.open(config, directory.path());
+        this.stores = NodeStores.open(config, directory.path(), router::isActive);
         this.diagnostics = new RaftDiagnostics(self, channel);
         this.memory = NodeStores.guard(config, config.storage().memoryLimit());
         this.splitOffs = new SplitOffs();

@@ -50,12 +50,14 @@ public final class Databases implements AutoCloseable {
     /** Lets one of the readers at a time read a large value, so that the readers together need little memory. */
     public final Object largeValues = new Object();
 
+    public final DiskFormat format = new DiskFormat();
     public final RowCache rows;
     final Tuning tuning;
     final WriteBuffers buffers;
     private final Path directory;
     private final Set<Database> open = ConcurrentHashMap.newKeySet();
     private final ThreadPoolExecutor readers;
+    private final ThreadPoolExecutor scanners;
     private final ThreadPoolExecutor workers;
     private final CompletableFuture<Boolean> freed = new CompletableFuture<>();
     private final References references = new References(this::free);
@@ -74,15 +76,8 @@ public final class Databases implements AutoCloseable {
                     e);
         }
         // After the shutdown, a task runs in its caller, where it fails at once.
-        readers = new ThreadPoolExecutor(
-                READERS,
-                READERS,
-                10,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(),
-                NodeThreads.named(node, READER),
-                (task, pool) -> task.run());
-        readers.allowCoreThreadTimeOut(true);
+        readers = newReaders(node, READER);
+        scanners = newReaders(node, READER + "-long");
         workers = new ThreadPoolExecutor(
                 0,
                 Integer.MAX_VALUE,
@@ -100,6 +95,19 @@ public final class Databases implements AutoCloseable {
                 node,
                 RocksDB.rocksdbVersion(),
                 memoryBytes >> 20);
+    }
+
+    private static ThreadPoolExecutor newReaders(String node, String role) {
+        ThreadPoolExecutor threads = new ThreadPoolExecutor(
+                READERS,
+                READERS,
+                10,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                NodeThreads.named(node, role),
+                (task, pool) -> task.run());
+        threads.allowCoreThreadTimeOut(true);
+        return threads;
     }
 
     private void deleteWorkingFiles() throws IOException {
@@ -121,7 +129,12 @@ public final class Databases implements AutoCloseable {
         return readers;
     }
 
-    /** Returns whether the current thread is one of the {@link #readers}. */
+    /** Returns the threads for queries that read many keys. */
+    public Executor scanners() {
+        return scanners;
+    }
+
+    /** Returns whether the current thread is one of the {@link #readers} or {@link #scanners}. */
     public static boolean isReader() {
         return Thread.currentThread().getName().contains(READER);
     }
@@ -233,12 +246,14 @@ public final class Databases implements AutoCloseable {
             return;
         }
         readers.shutdown();
+        scanners.shutdown();
         references.close(() -> open.forEach(Database::close));
         workers.shutdown();
         try {
             freed.get(CLOSE_SECONDS, TimeUnit.SECONDS);
             workers.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
             readers.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
+            scanners.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {

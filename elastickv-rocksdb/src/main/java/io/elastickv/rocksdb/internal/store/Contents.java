@@ -29,6 +29,7 @@ final class Contents {
     final ReentrantLock lock = new ReentrantLock();
     final Counts totals = new Counts();
     final KeyGroups groups = new KeyGroups();
+    final MapOrder order = new MapOrder(this);
     final EmptyRanges emptyRanges = new EmptyRanges();
 
     volatile long logTimeMillis;
@@ -197,6 +198,16 @@ final class Contents {
         heap.add(slot.setResident(key, entry));
     }
 
+    /** Updates the heap usage after the segments of a slot have changed. */
+    void countSegments(SlotState slot) {
+        long growth = (slot.segments == null ? 0 : slot.segments.heapBytes()) - slot.segmentBytes;
+        if (growth != 0) {
+            slot.segmentBytes += growth;
+            slot.heapBytes += growth;
+            heap.add(growth);
+        }
+    }
+
     /** Adds empty slots. */
     void extendTo(int newLast) {
         for (int number = first + slots.size(); number <= newLast; number++) {
@@ -235,7 +246,7 @@ final class Contents {
         if (slot.counts.bytes > slot.counts.keys * (Databases.LARGE_VALUE_BYTES / 16)) {
             hasLargeValues = true;
         }
-        heap.add(slot.residentBytes - old.residentBytes);
+        heap.add(slot.heapBytes - old.heapBytes);
         return old;
     }
 

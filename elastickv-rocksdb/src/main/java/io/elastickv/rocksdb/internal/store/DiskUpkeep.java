@@ -36,6 +36,7 @@ final class DiskUpkeep {
     final Object slotRange = new Object();
 
     private final Contents contents;
+    private final EntryWriter writer;
     private final StaleRows staleRows;
     private final BooleanSupplier hasSnapshot;
     private final AtomicBoolean running = new AtomicBoolean();
@@ -49,6 +50,7 @@ final class DiskUpkeep {
 
     DiskUpkeep(Contents contents, EntryWriter writer, BooleanSupplier hasSnapshot) {
         this.contents = contents;
+        this.writer = writer;
         this.staleRows = new StaleRows(contents, writer);
         this.hasSnapshot = hasSnapshot;
     }
@@ -78,7 +80,10 @@ final class DiskUpkeep {
         lastDeletedBytes = deleted;
         boolean compacts = deleted >= MIN_DELETED_BYTES
                 && (settled || contents.node.space().isShort());
-        if ((compacts || contents.hasForeignRows || staleRows.next(0) < KeySlot.COUNT)
+        if ((compacts
+                        || contents.hasForeignRows
+                        || staleRows.next(0) < KeySlot.COUNT
+                        || !contents.order.mapsToRebuild().isEmpty())
                 && running.compareAndSet(false, true)) {
             contents.node.workers().execute(() -> work(database, compacts));
         }
@@ -103,6 +108,10 @@ final class DiskUpkeep {
             dropForeignRows(database);
             if (compacts && !hasSnapshot.getAsBoolean()) {
                 compactDeleted(database);
+            }
+            contents.order.mapsToRebuild().forEach(map -> contents.order.rebuild(map, writer));
+            if (!hasSnapshot.getAsBoolean() && contents.locked(contents.order::takeCompaction)) {
+                compact(database, MapOrder.SLOT, MapOrder.SLOT);
             }
         } catch (StorageException | CompletionException e) {
             LOG.debug("the upkeep of a store ended early; a failed store reports its failure to the replica", e);

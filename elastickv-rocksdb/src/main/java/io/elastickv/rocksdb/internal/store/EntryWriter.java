@@ -10,6 +10,7 @@ import io.elastickv.rocksdb.internal.db.Changes;
 import io.elastickv.rocksdb.internal.db.Databases;
 import io.elastickv.rocksdb.internal.db.RowCache;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -73,7 +74,6 @@ final class EntryWriter {
                 slot, key, old == null ? 0 : old.expiresAtMillis(), info == null ? 0 : info.expiresAtMillis(), changes);
         write(changes);
         count(slot, key, old, info);
-        slot.forgetTallies(interval -> interval.contains(key));
         if (SlotState.isResident(key)) {
             contents.setResident(slot, key, entry);
         }
@@ -83,6 +83,33 @@ final class EntryWriter {
             addHashRows(slot, slot.counts.keys >= 2 * MAX_SORTED_KEYS || key.length > MAX_SORTED_KEY_BYTES);
         }
         return old;
+    }
+
+    /** Changes the expiry time of an entry, if the entry exists. */
+    void setExpiry(SlotState slot, byte[] key, long expiresAtMillis) {
+        SlotRows view = new SlotRows(contents, slot, false);
+        EntryInfo old = view.describe(key);
+        if (old == null) {
+            return;
+        }
+        if (expiryRewritesValue(key, old)) {
+            byte[] value = Objects.requireNonNull(view.get(key)).value();
+            set(slot, key, new StoredValue(value, old.version(), expiresAtMillis));
+            return;
+        }
+        slot.changes.incrementAndGet();
+        slot.outdatedExpiries = slot.outdatedExpiries.afterChangeOf(old.expiresAtMillis());
+        EntryInfo info = new EntryInfo(old.version(), expiresAtMillis, old.valueLength());
+        Changes changes = new Changes();
+        setRow(slot, Rows.INFO.row(slot.number, key), Rows.encode(info), changes);
+        changeExpiry(slot, key, old.expiresAtMillis(), expiresAtMillis, changes);
+        write(changes);
+        count(slot, key, old, info);
+    }
+
+    /** Returns whether {@link #setExpiry} reads and writes the value of an entry. Needs no lock. */
+    boolean expiryRewritesValue(byte[] key, EntryInfo entry) {
+        return !Rows.isLarge(entry.valueLength()) || SlotState.isResident(key) || !contents.node.format.isSecond();
     }
 
     /** Indexes a slot that has become large. Unless that is urgent, uncached keys are left to another thread. */
@@ -125,6 +152,7 @@ final class EntryWriter {
         ByteKey group = KeyGroups.of(key);
         if (group != null) {
             contents.groups.add(group, slot.number, added ? 1 : -1);
+            contents.order.changePresence(group, key, added, changes);
         }
         if (!slot.hasHashRows || ReservedKeys.isServiceState(key)) {
             return;
@@ -156,11 +184,19 @@ final class EntryWriter {
         if (info != null) {
             removed.add(key, info, -1);
         }
+        if (slot.segments != null) {
+            slot.segments.changed(key, removed);
+        }
         subtract(slot, removed);
+        slot.forgetTallies(interval -> interval.contains(key));
+        if (old == null) {
+            SegmentDivider.inserted(contents, slot, key);
+        }
     }
 
     private void subtract(SlotState slot, Counts removed) {
         contents.count(slot, removed, -1);
+        contents.countSegments(slot);
         slot.deletedBytes += Math.max(0, diskBytes(removed));
     }
 
@@ -187,7 +223,11 @@ final class EntryWriter {
             slot.staleKeys += slot.hasHashRows ? tally.counts().keys : tally.counts().expiringKeys;
             slot.removals += tally.counts().keys;
         }
+        contents.order.removed(tally, changes);
         write(changes);
+        if (slot.segments != null) {
+            slot.segments.removed(keys, tally.counts());
+        }
         subtract(slot, tally.counts());
         tally.groups().forEach((group, count) -> contents.groups.add(group, slot.number, -count));
         slot.residentKeys(keys, false, Integer.MAX_VALUE).forEach(key -> contents.setResident(slot, key, null));
@@ -198,6 +238,11 @@ final class EntryWriter {
     /** Removes all entries. */
     void clear() {
         List<SlotState> old = List.copyOf(contents.slots());
+        if (contents.databaseIfOpen() != null) {
+            Changes changes = new Changes();
+            contents.order.clear(changes);
+            write(changes);
+        }
         contents.reset();
         old.forEach(slot -> contents.slot(slot.number).deletedBytes = slot.deletedBytes + diskBytes(slot.counts));
         deleteRows(contents.first, contents.last());

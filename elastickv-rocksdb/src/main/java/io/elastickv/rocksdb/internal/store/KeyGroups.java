@@ -3,6 +3,7 @@ package io.elastickv.rocksdb.internal.store;
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.field.CommandLimits;
+import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointInput;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
@@ -29,6 +30,7 @@ final class KeyGroups {
         long[] cells = new long[1];
 
         int size;
+        long total;
 
         /** Returns the position of the first cell at or after a slot. */
         int position(int slot) {
@@ -47,6 +49,7 @@ final class KeyGroups {
                 cells[at] = (long) slot << COUNT_BITS;
             }
             cells[at] += change;
+            total += change;
             if ((cells[at] & MAX_COUNT) == 0) {
                 System.arraycopy(cells, at + 1, cells, at, --size - at);
                 cells = size < cells.length / 4 ? Arrays.copyOf(cells, 2 * size) : cells;
@@ -61,6 +64,14 @@ final class KeyGroups {
     static @Nullable ByteKey of(byte[] key) {
         int length = ReservedKeys.groupLength(key);
         return length == 0 ? null : new ByteKey(Arrays.copyOf(key, length));
+    }
+
+    /** Returns whether the keys of an interval all belong to the same group, or all to none. */
+    static boolean haveSameGroup(KeyInterval keys) {
+        ByteKey group = of(keys.from());
+        return group != null
+                ? RangeTally.isWithin(keys, group.bytes)
+                : ReservedKeys.prefixes().stream().map(KeyInterval::withPrefix).noneMatch(keys::overlaps);
     }
 
     void add(ByteKey name, int slot, long change) {
@@ -81,6 +92,12 @@ final class KeyGroups {
         Group group = groups.get(name);
         int at = group == null ? 0 : group.position(slot);
         return group != null && group.slotAt(at) == slot ? group.cells[at] & MAX_COUNT : 0;
+    }
+
+    /** Returns the number of a group's keys in all slots. */
+    long total(ByteKey name) {
+        Group group = groups.get(name);
+        return group == null ? 0 : group.total;
     }
 
     /** Counts a group's keys in the included slots of a range. Visits only the slots in which the group has keys. */

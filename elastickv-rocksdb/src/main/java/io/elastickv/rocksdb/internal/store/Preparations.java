@@ -2,6 +2,7 @@ package io.elastickv.rocksdb.internal.store;
 
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.storage.DiskAccess;
+import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.rocksdb.internal.db.Changes;
 import io.elastickv.rocksdb.internal.db.Database;
@@ -40,6 +41,11 @@ final class Preparations implements DiskAccess {
     }
 
     @Override
+    public Executor scanners() {
+        return contents.node.scanners();
+    }
+
+    @Override
     public boolean isCongested() {
         Database database = contents.databaseIfOpen();
         return database != null && database.flushes().isCongested();
@@ -60,6 +66,14 @@ final class Preparations implements DiskAccess {
             talliedRecently = true;
             view.prepareRemoval(tally);
             return tally;
+        });
+    }
+
+    @Override
+    public void prepareExpiry(int slot, byte[] key) {
+        contents.readRow(slot, view -> {
+            EntryInfo entry = view.describe(key);
+            return entry != null && writer.expiryRewritesValue(key, entry) && view.get(key) != null;
         });
     }
 

@@ -24,6 +24,20 @@ record RangeTally(KeyInterval interval, Counts counts, Map<ByteKey, Long> groups
         }
     }
 
+    /** Adds entries that all belong to the same key group, or all to none. */
+    void add(Segments.Part part) {
+        counts.add(part.counts(), 1);
+        ByteKey group = KeyGroups.of(part.keys().from());
+        if (group != null && part.counts().keys > 0) {
+            groups.merge(group, part.counts().keys, Long::sum);
+        }
+    }
+
+    /** Returns whether all keys of an interval start with a prefix. */
+    static boolean isWithin(KeyInterval keys, byte[] prefix) {
+        return areEqual(keys, keys.intersect(KeyInterval.withPrefix(prefix)));
+    }
+
     static boolean areEqual(KeyInterval one, KeyInterval other) {
         return Arrays.equals(one.from(), other.from()) && Arrays.equals(one.to(), other.to());
     }

@@ -13,12 +13,15 @@ import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import io.elastickv.rocksdb.internal.db.Cursor;
+import io.elastickv.rocksdb.internal.db.DiskFormat;
 import io.elastickv.rocksdb.internal.db.Image;
 import io.elastickv.rocksdb.internal.db.Source;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -27,9 +30,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A snapshot of a store. The snapshot keeps old entries on disk, and so needs no memory limit. */
 final class RocksCapture implements StoreCapture {
-    /** The version of the rows and of the description of a database in a checkpoint. */
-    static final int FORMAT = 1;
-
     private static final int STEP_BYTES = 512 << 10;
 
     private final List<Part> parts = new ArrayList<>();
@@ -68,17 +68,22 @@ final class RocksCapture implements StoreCapture {
     static RocksCapture ofFiles(Contents contents, long lastChange, Consumer<Image> onLinked) {
         RocksCapture capture = new RocksCapture(contents, lastChange);
         if (capture.keys > 0) {
+            int format = contents.node.format.isSecond() ? DiskFormat.SECOND : DiskFormat.FIRST;
             byte[] counters = ByteWriter.encode(out -> {
                 out.putBoolean(contents.hasForeignRows);
                 contents.slots().forEach(slot -> slot.writeTo(out));
                 contents.groups.writeTo(out);
+                if (format == DiskFormat.SECOND) {
+                    contents.slots().forEach(slot -> slot.writeAdditionsTo(out));
+                    contents.order.writeTo(out);
+                }
             });
             CompletableFuture<Image> image = contents.database().flushes().image();
             capture.release = () -> {
                 var unused = image.thenAcceptAsync(
                         left -> FileTrees.deleteQuietly(left.directory()), contents.node.workers());
             };
-            capture.parts.add(capture.new Tables(contents.span(), counters, image, onLinked));
+            capture.parts.add(capture.new Tables(contents.span(), format, counters, image, onLinked));
         }
         return capture;
     }
@@ -93,25 +98,43 @@ final class RocksCapture implements StoreCapture {
         long bytes = 0;
         byte[] row = cursor.seek(position, false);
         while (row != null && bytes < maxBytes) {
-            if (Rows.VALUE.includes(row)) {
+            int slot = Rows.slotOf(row);
+            long endBytes = Math.min(maxBytes, bytes + STEP_BYTES);
+            List<Map.Entry<byte[], StoredValue>> entries = new ArrayList<>();
+            for (; row != null && isValueOf(slot, row) && bytes < endBytes; row = cursor.step(false)) {
                 byte[] key = Rows.VALUE.keyOf(row);
                 StoredValue entry = Rows.decodeValue(cursor.value());
-                sink.putEntry(
-                        key,
-                        0,
-                        key.length,
-                        entry.value(),
-                        0,
-                        entry.value().length,
-                        entry.version(),
-                        entry.expiresAtMillis());
+                entries.add(Map.entry(key, entry));
                 bytes += key.length + entry.value().length + EntryWriter.ENTRY_OVERHEAD_BYTES;
-                row = cursor.step(false);
-            } else {
-                row = cursor.seek(Rows.startOf(Rows.slotOf(row) + 1), false);
             }
+            pass(cursor, slot, entries, sink);
+            row = cursor.seek(row != null && isValueOf(slot, row) ? row : Rows.startOf(slot + 1), false);
         }
         return row;
+    }
+
+    private static boolean isValueOf(int slot, byte[] row) {
+        return Rows.slotOf(row) == slot && Rows.VALUE.includes(row);
+    }
+
+    /** Passes consecutive entries to a sink. The expiry times of large values come from the entries' small rows. */
+    private static void pass(Cursor cursor, int slot, List<Map.Entry<byte[], StoredValue>> entries, EntrySink sink)
+            throws IOException {
+        boolean large =
+                entries.stream().anyMatch(entry -> Rows.isLarge(entry.getValue().value().length));
+        for (int i = 0; i < entries.size(); i++) {
+            byte[] key = entries.get(i).getKey();
+            StoredValue entry = entries.get(i).getValue();
+            long expiry = entry.expiresAtMillis();
+            if (large) {
+                byte[] infoRow = Rows.INFO.row(slot, key);
+                if (!Arrays.equals(infoRow, i == 0 ? cursor.seek(infoRow, false) : cursor.step(false))) {
+                    throw new StorageException("the values of slot " + slot + " do not match their metadata");
+                }
+                expiry = Rows.decodeInfo(cursor.value()).expiresAtMillis();
+            }
+            sink.putEntry(key, 0, key.length, entry.value(), 0, entry.value().length, entry.version(), expiry);
+        }
     }
 
     @Override
@@ -236,12 +259,14 @@ final class RocksCapture implements StoreCapture {
     }
 
     private final class Tables extends Part {
+        private final int format;
         private final byte[] counters;
         private final CompletableFuture<Image> image;
         private final Consumer<Image> onLinked;
 
-        Tables(SlotSpan slots, byte[] counters, CompletableFuture<Image> image, Consumer<Image> onLinked) {
+        Tables(SlotSpan slots, int format, byte[] counters, CompletableFuture<Image> image, Consumer<Image> onLinked) {
             super(CheckpointFile.Kind.DATABASE, slots, keys);
+            this.format = format;
             this.counters = counters;
             this.image = image;
             this.onLinked = onLinked;
@@ -271,7 +296,7 @@ final class RocksCapture implements StoreCapture {
         public boolean step(CheckpointOutput out) throws IOException {
             checkAlive(); // Closing the capture may have deleted files before they were moved.
             byte[] head = ByteWriter.encode(fields -> image.join()
-                    .writeTo(fields.putByte(FORMAT).putVarint(slots().first()).putVarint(slots().last())));
+                    .writeTo(fields.putByte(format).putVarint(slots().first()).putVarint(slots().last())));
             out.putBytes(head, 0, head.length);
             out.putBytes(counters, 0, counters.length);
             return false;

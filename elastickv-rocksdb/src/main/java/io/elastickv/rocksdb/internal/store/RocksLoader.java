@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.storage.checkpoint.CheckpointInput;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.storage.checkpoint.EntrySink;
 import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
+import io.elastickv.rocksdb.internal.db.DiskFormat;
 import io.elastickv.rocksdb.internal.db.Image;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,6 +30,7 @@ public final class RocksLoader implements StoreLoader {
 
     /** Implements {@link DiskStorage.Provider#readEntries}. */
     public static void readEntries(CheckpointInput in, Path attachment, FileLoader target) throws IOException {
+        readFormat(in);
         SlotSpan slots = readSlots(in);
         byte[] from = Rows.startOf(slots.first());
         EntrySink sink = (key, keyOffset, keyLength, value, valueOffset, valueLength, version, expiry) ->
@@ -47,11 +49,15 @@ public final class RocksLoader implements StoreLoader {
         }
     }
 
-    private static SlotSpan readSlots(CheckpointInput in) throws IOException {
+    private static int readFormat(CheckpointInput in) throws IOException {
         int format = in.getByte();
-        if (format != RocksCapture.FORMAT) {
+        if (format != DiskFormat.FIRST && format != DiskFormat.SECOND) {
             throw in.damaged("the database has the unknown format " + format);
         }
+        return format;
+    }
+
+    private static SlotSpan readSlots(CheckpointInput in) throws IOException {
         int first = (int) in.getNumber(KeySlot.COUNT - 1);
         int last = (int) in.getNumber(KeySlot.COUNT - 1);
         if (first > last) {
@@ -105,6 +111,7 @@ public final class RocksLoader implements StoreLoader {
 
         @Override
         public void addDatabase(CheckpointInput in, Path attachment) throws IOException {
+            int format = readFormat(in);
             SlotSpan slots = readSlots(in);
             if (slots.first() != first || slots.last() != last || contents.databaseIfOpen() != null) {
                 throw in.damaged("the database has the wrong slots: " + slots);
@@ -118,12 +125,26 @@ public final class RocksLoader implements StoreLoader {
                     readSlot(in, new SlotState(number));
                 }
                 contents.groups.read(in);
+                if (format == DiskFormat.SECOND) {
+                    readAdditions(in);
+                } else {
+                    contents.order.markAllIncomplete();
+                }
                 store.upkeep.linked(image);
             } catch (CorruptStoreException e) {
                 throw in.damaged(String.valueOf(e.getMessage()));
             } finally {
                 contents.lock.unlock();
             }
+        }
+
+        private void readAdditions(CheckpointInput in) throws IOException {
+            contents.node.format.useSecondWhen(() -> true); // The rows cannot return to the first format.
+            for (int number = first; number <= last; number++) {
+                contents.slot(number).readAdditions(in);
+                contents.countSegments(contents.slot(number));
+            }
+            contents.order.read(in);
         }
 
         private void readSlot(CheckpointInput in, SlotState slot) throws IOException {

@@ -88,10 +88,7 @@ public final class RocksStore implements ShardStore {
 
     @Override
     public void setExpiry(int slot, byte[] key, long expiresAtMillis) {
-        StoredValue entry = get(slot, key);
-        if (entry != null) {
-            put(slot, key, entry.value(), entry.version(), expiresAtMillis);
-        }
+        writer.setExpiry(inBatch(slot), key, expiresAtMillis);
     }
 
     @Override
@@ -151,6 +148,7 @@ public final class RocksStore implements ShardStore {
     private void removeSlots(int from, @Nullable Contents target) {
         contents.update(() -> {
             int last = contents.last();
+            contents.order.split(from, target == null ? null : target.order);
             contents.moveFrom(from, target);
             writer.deleteRows(from, last);
             contents.hasForeignRows = true;
@@ -264,6 +262,11 @@ public final class RocksStore implements ShardStore {
                 .sorted(KeyInterval.order(false))
                 .limit(limit)
                 .toList();
+    }
+
+    @Override
+    public @Nullable List<byte[]> orderedKeys(KeyInterval interval, boolean reverse, int limit) {
+        return contents.order.keys(interval, reverse, limit);
     }
 
     @Override

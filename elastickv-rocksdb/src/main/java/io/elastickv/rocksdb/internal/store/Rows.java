@@ -12,7 +12,7 @@ import java.util.Arrays;
 
 /** The kinds of rows in a database, and their encoding. docs/formats/disk.md describes the layout. */
 enum Rows {
-    /** Maps a key to its version, expiry time and value. */
+    /** Maps a key to its version, expiry time and value. The time may be outdated if the value {@link #isLarge}. */
     VALUE(0),
 
     /** Maps a key to its {@link EntryInfo}, so that writing, listing and counting keys does not read their values. */
@@ -22,12 +22,16 @@ enum Rows {
     EXPIRY(2),
 
     /** Orders the keys of a large slot for scans, by their spaces and hashes. */
-    HASH(3);
+    HASH(3),
+
+    /** Orders the keys of maps across all slots. See {@link MapOrder}. */
+    ORDER(4);
 
     static final byte[] NOTHING = {};
     private static final int PREFIX_BYTES = 3;
     private static final int VALUE_OFFSET = 2 * Long.BYTES;
     private static final int HASH_BITS = 24;
+    private static final int MAX_SMALL_VALUE_BYTES = 512;
 
     private final int code;
 
@@ -45,6 +49,14 @@ enum Rows {
         return Arrays.copyOf(row, row.length + 1);
     }
 
+    /**
+     * Returns whether a new expiry time leaves the value's row unchanged. A small value is rewritten instead, so that
+     * reading the entry needs only one row.
+     */
+    static boolean isLarge(int valueLength) {
+        return valueLength > MAX_SMALL_VALUE_BYTES;
+    }
+
     static int slotOf(byte[] row) {
         return ByteBuffer.wrap(row).getShort();
     }
@@ -57,7 +69,7 @@ enum Rows {
         return ByteBuffer.allocate(PREFIX_BYTES + bytes).putShort((short) slot).put((byte) code);
     }
 
-    /** Returns the row of a key, for {@link #VALUE} and {@link #INFO}. */
+    /** Returns the row of a key, for {@link #VALUE}, {@link #INFO} and {@link #ORDER}. */
     byte[] row(int slot, byte[] key) {
         return begin(slot, key.length).put(key).array();
     }

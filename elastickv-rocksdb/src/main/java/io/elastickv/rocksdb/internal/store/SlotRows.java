@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.raft.ApplyGate;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
+import io.elastickv.embedded.internal.storage.AwaitedReads;
 import io.elastickv.embedded.internal.storage.CachedReads;
 import io.elastickv.embedded.internal.storage.SlotReader;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
@@ -16,6 +17,7 @@ import io.elastickv.rocksdb.internal.db.Source;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -39,6 +41,9 @@ final class SlotRows implements SlotReader, AutoCloseable {
 
     final boolean hasHashRows;
 
+    /** Null if the slot had no segments when the view was opened. */
+    final Segments.@Nullable Moment segmentsMoment;
+
     private final Contents contents;
     private final SlotState slot;
     private final long changes;
@@ -46,6 +51,7 @@ final class SlotRows implements SlotReader, AutoCloseable {
     private final long logTimeMillis;
     private final long earliestExpiry;
     private final boolean hasManyRemovals;
+    private final OutdatedExpiries outdatedExpiries;
 
     /** Null if the slot has no rows. */
     private final @Nullable Source source;
@@ -64,6 +70,8 @@ final class SlotRows implements SlotReader, AutoCloseable {
         this.hasHashRows = slot.hasHashRows;
         this.hasStaleRows = slot.staleKeys > 0;
         this.hasManyRemovals = slot.removals >= MANY_REMOVALS;
+        this.outdatedExpiries = slot.outdatedExpiries;
+        this.segmentsMoment = slot.segments == null ? null : slot.segments.now();
         this.source = slot.counts.keys == 0 && !hasStaleRows
                 ? null
                 : snapshot ? contents.database().pin() : contents.database();
@@ -122,7 +130,11 @@ final class SlotRows implements SlotReader, AutoCloseable {
 
     private @Nullable StoredValue readValue(byte[] key) {
         byte[] bytes = lookUp(Rows.VALUE.row(number, key));
-        return bytes == null ? null : Rows.decodeValue(bytes);
+        StoredValue stored = bytes == null ? null : Rows.decodeValue(bytes);
+        EntryInfo info = stored != null && outdatedExpiries.mayInclude(stored) ? describeStored(key) : null;
+        return stored == null || info == null
+                ? stored
+                : new StoredValue(stored.value(), stored.version(), info.expiresAtMillis());
     }
 
     @Override
@@ -131,6 +143,10 @@ final class SlotRows implements SlotReader, AutoCloseable {
             StoredValue entry = get(key);
             return entry == null ? null : Rows.infoOf(entry);
         }
+        return describeStored(key);
+    }
+
+    private @Nullable EntryInfo describeStored(byte[] key) {
         byte[] bytes = lookUp(Rows.INFO.row(number, key));
         return bytes == null ? null : Rows.decodeInfo(bytes);
     }
@@ -144,6 +160,7 @@ final class SlotRows implements SlotReader, AutoCloseable {
         if (cached != null && isCurrent()) {
             return cached.length == 0 ? null : cached;
         }
+        AwaitedReads.check();
         byte[] stored = source.get(row);
         updateIfCurrent(() -> contents.node.rows.put(generation, row, stored == null ? Rows.NOTHING : stored));
         return stored;
@@ -190,11 +207,41 @@ final class SlotRows implements SlotReader, AutoCloseable {
             return prepared;
         }
         RangeTally tally = new RangeTally(interval);
+        Segments.Part known = sumOfSegments(interval);
+        if (known == null) {
+            addStored(tally, interval);
+            return tally;
+        }
+        tally.add(known);
+        addStored(tally, interval.before(known.keys().from()));
+        byte[] end = known.keys().to();
+        if (end != null) {
+            addStored(tally, interval.atLeast(end));
+        }
+        return tally;
+    }
+
+    private Segments.@Nullable Part sumOfSegments(KeyInterval interval) {
+        Segments.Moment moment = segmentsMoment;
+        if (moment == null || interval.isEmpty() || !KeyGroups.haveSameGroup(interval)) {
+            return null;
+        }
+        return contents.<Segments.@Nullable Part>locked(() -> contents.slot(number) == slot
+                ? Objects.requireNonNull(slot.segments).sumWithin(interval, moment)
+                : null);
+    }
+
+    /** Reads and adds the entries of an interval. If they are too many, their segment is divided for the next time. */
+    private void addStored(RangeTally tally, KeyInterval interval) {
+        long limit = tally.counts().keys + 2 * Segments.MAX_KEYS + 1;
         walk(Rows.INFO, interval, false, (row, cursor) -> {
-            tally.add(Rows.INFO.keyOf(row), Rows.decodeInfo(cursor.value()));
+            byte[] key = Rows.INFO.keyOf(row);
+            tally.add(key, Rows.decodeInfo(cursor.value()));
+            if (tally.counts().keys == limit) {
+                contents.update(() -> SegmentDivider.divideIfLarge(contents, contents.slot(number), key));
+            }
             return true;
         });
-        return tally;
     }
 
     /** Keeps the tally of a large range for its removal, or loads the keys of a small range. */
@@ -270,14 +317,18 @@ final class SlotRows implements SlotReader, AutoCloseable {
         if (source == null || Arrays.compareUnsigned(from, to) >= 0) {
             return;
         }
+        AwaitedReads.check();
         boolean skipsDeleted = hasManyRemovals && Rows.INFO.includes(from);
         try (Cursor cursor = source.cursor(from, to, false)) {
             byte[] row = skipsDeleted
                     ? moveSkipping(cursor, null, from, to, reverse)
                     : cursor.seek(reverse ? to : from, reverse);
             for (long rows = 1; row != null && visitor.test(row, cursor); rows++) {
-                if (rows == MAX_CACHED_ROWS && CachedReads.areRequired()) {
-                    throw new CachedReads.Miss();
+                if (rows % MAX_CACHED_ROWS == 0) {
+                    if (CachedReads.areRequired()) {
+                        throw new CachedReads.Miss();
+                    }
+                    AwaitedReads.check();
                 }
                 row = skipsDeleted ? moveSkipping(cursor, row, from, to, reverse) : cursor.step(reverse);
             }

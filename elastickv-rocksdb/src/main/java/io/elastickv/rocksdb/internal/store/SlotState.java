@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +56,20 @@ final class SlotState {
     @Nullable
     NavigableMap<byte[], StoredValue> resident;
 
-    long residentBytes;
+    /** The heap usage of the resident entries and the segments. */
+    long heapBytes;
+
+    /** The part of {@link #heapBytes} that belongs to the segments. */
+    long segmentBytes;
+
+    /** Null unless the slot has been large. */
+    @Nullable
+    Segments segments;
+
+    /** Whether a {@link SegmentDivider} is working on the slot. */
+    final AtomicBoolean dividing = new AtomicBoolean();
+
+    OutdatedExpiries outdatedExpiries = OutdatedExpiries.NONE;
 
     /** Identifies the slot's rows in the row cache. */
     long generation = RowCache.newGeneration();
@@ -105,7 +119,7 @@ final class SlotState {
         long growth =
                 heapBytes(key, entry) - heapBytes(key, entry == null ? entries.remove(key) : entries.put(key, entry));
         resident = entries.isEmpty() ? null : entries;
-        residentBytes += growth;
+        heapBytes += growth;
         return growth;
     }
 
@@ -132,6 +146,23 @@ final class SlotState {
                 .putVarint(deletedBytes)
                 .putBoolean(hasHashRows)
                 .putBoolean(resident != null);
+    }
+
+    /** Writes the fields that the second format has added. */
+    @SuppressWarnings("EnumOrdinal") // The enum says that its order is stored.
+    void writeAdditionsTo(ByteWriter out) {
+        out.putVarint(outdatedExpiries.ordinal());
+        if (segments == null) {
+            out.putVarint(0);
+        } else {
+            segments.writeTo(out);
+        }
+    }
+
+    @SuppressWarnings("EnumOrdinal")
+    void readAdditions(CheckpointInput in) throws IOException {
+        outdatedExpiries = OutdatedExpiries.values()[(int) in.getNumber(OutdatedExpiries.values().length - 1)];
+        segments = Segments.read(in, counts);
     }
 
     /** Reads the counters, and returns whether the slot has resident entries. */

@@ -110,6 +110,14 @@ final class DiskFixture implements ModelStorage, AutoCloseable {
         }
     }
 
+    /** Closes a store, and opens it again from a checkpoint. */
+    RocksStore restart(RocksStore store) throws IOException {
+        CheckpointDirectory directory = newDirectory(1);
+        CheckpointManifest manifest = checkpoint(store, directory, 1, () -> {});
+        store.close();
+        return (RocksStore) load(store, directory, manifest);
+    }
+
     private record Captured(
             long index,
             long epoch,

@@ -35,6 +35,7 @@ class RowsTest {
         assertThat(rows.get(Rows.EXPIRY)).isEqualTo(hex("3ffe 02 0000000000000102" + KEY_HEX));
         assertThat(rows.get(Rows.HASH)).isEqualTo(hex("3ffe 03 00 e30692" + KEY_HEX));
         assertThat(Rows.hashRow(1, HiddenKeys.PAGE, 7, KEY)).isEqualTo(hex("0001 03 10 000007" + KEY_HEX));
+        assertThat(Rows.ORDER.row(MapOrder.SLOT, KEY)).isEqualTo(hex("4000 04" + KEY_HEX));
         rows.forEach((kind, row) -> assertThat(kind.keyOf(row)).isEqualTo(KEY));
     }
 

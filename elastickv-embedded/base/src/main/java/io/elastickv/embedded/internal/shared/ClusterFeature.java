@@ -110,8 +110,12 @@ public enum ClusterFeature {
 
     /** Counts that the leader returns together with the reply to a Redis command. */
     REPLY_COUNTS(4),
+
     /** Replicas on disposable nodes that stay learners until their votes are needed. */
-    STANDBY_LEARNERS(5);
+    STANDBY_LEARNERS(5),
+
+    /** The second format of the disk storage, which older releases could not open after a downgrade. */
+    SECOND_DISK_FORMAT(5);
 
     private final int version;
 

@@ -116,7 +116,7 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
             ConsensusEngine.LocalLog local = Objects.requireNonNull(engine.localLog());
             undo.accept(local.directory());
             NodeFiles files = local.directory().files();
-            NodeStores stores = NodeStores.open(config, local.directory().path());
+            NodeStores stores = NodeStores.open(config, local.directory().path(), router::isActive);
             undo.accept(stores);
             ReplicaContext replica = new ReplicaContext(
                     config,

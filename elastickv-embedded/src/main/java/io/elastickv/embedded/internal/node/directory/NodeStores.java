@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.shard.session.SessionLimits;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.storage.DiskSpace;
 import io.elastickv.embedded.internal.storage.DiskStorage;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
@@ -20,6 +21,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -44,14 +46,18 @@ public final class NodeStores implements AutoCloseable {
     /**
      * Opens the storage in a data directory that the caller has locked.
      *
+     * @param isActive returns whether a feature is active and the directory records that
      * @throws IllegalStateException if the storage cannot be used, or cannot read the directory's checkpoints
      */
-    public static NodeStores open(NodeConfig config, Path directory) {
+    public static NodeStores open(NodeConfig config, Path directory, Predicate<ClusterFeature> isActive) {
         Path working = directory.resolve(WORKING_FILES);
         try {
             if (config.storesOnDisk()) {
-                return new NodeStores(
-                        config.engine(), DiskStorage.provider().open(config.name(), working, memoryBytes(config)));
+                // The log is replayed before the running node learns the cluster version.
+                boolean recorded = ClusterFeature.SECOND_DISK_FORMAT.isIn(VersionFile.check(directory));
+                DiskStorage disk = DiskStorage.provider().open(config.name(), working, memoryBytes(config));
+                disk.useSecondFormatWhen(() -> recorded || isActive.test(ClusterFeature.SECOND_DISK_FORMAT));
+                return new NodeStores(config.engine(), disk);
             }
             checkConvertible(directory.resolve(DataDirectory.CHECKPOINTS));
             FileTrees.delete(working);

@@ -121,7 +121,7 @@ final class LocalReplicasTest {
                         log,
                         new NodeParts(
                                 config,
-                                NodeStores.open(config, directory.path()),
+                                NodeStores.open(config, directory.path(), feature -> true),
                                 directory,
                                 log,
                                 channel,

@@ -161,6 +161,10 @@ final class ExpectedReads {
             withValue = put.returnPrevious() || put.condition() instanceof Precondition.ValueIs;
         } else if (step instanceof Command.Delete delete) {
             withValue = delete.returnPrevious() || delete.condition() instanceof Precondition.ValueIs;
+        } else if (step instanceof Command.Expire) {
+            withValue = false;
+            int slot = KeySlot.of(step.key());
+            addForSlot(slot, () -> disk.prepareExpiry(slot, step.key()));
         }
         addWrite(step.key(), withValue);
     }

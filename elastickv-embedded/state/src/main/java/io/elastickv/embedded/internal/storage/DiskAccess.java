@@ -13,6 +13,11 @@ public interface DiskAccess {
     /** Returns the threads that may wait for the disk. */
     Executor readers();
 
+    /** Returns the threads for queries that read many keys. They are separate, so that short reads need not wait. */
+    default Executor scanners() {
+        return readers();
+    }
+
     /** Returns whether the disk is falling behind, so that a leader should refuse new writes. Does not block. */
     boolean isCongested();
 
@@ -21,6 +26,9 @@ public interface DiskAccess {
 
     /** Reads what {@link ShardStore#removeRange} needs to know about an interval. Obeys {@link CachedReads}. */
     void prepareRemoval(int slot, KeyInterval interval);
+
+    /** Reads what {@link ShardStore#setExpiry} needs to know about a key. Obeys {@link CachedReads}. */
+    void prepareExpiry(int slot, byte[] key);
 
     /** Does the slow part of a {@link ShardStore#split} in the next command. Blocks. */
     void prepareSplit();

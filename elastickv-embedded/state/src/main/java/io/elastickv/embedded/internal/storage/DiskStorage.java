@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.storage.engine.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ServiceLoader;
+import java.util.function.BooleanSupplier;
 
 /** Creates the stores of a node that keeps its entries on disk. The stores share one memory budget. Thread-safe. */
 public interface DiskStorage extends AutoCloseable {
@@ -45,6 +46,9 @@ public interface DiskStorage extends AutoCloseable {
 
     /** Returns an empty store for the slots from {@code first} to {@code last}, both inclusive. Does not block. */
     ShardStore newStore(int first, int last);
+
+    /** Keeps the format of cluster version 4 until a condition holds. Must be called before a store is created. */
+    void useSecondFormatWhen(BooleanSupplier condition);
 
     /** Closes all stores and deletes the working files. Idempotent. */
     @Override

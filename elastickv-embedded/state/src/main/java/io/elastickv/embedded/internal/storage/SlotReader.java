@@ -47,7 +47,7 @@ public interface SlotReader {
 
     /**
      * Returns the number of keys in an interval, including expired keys. Takes O(log n) time in memory. A store on disk
-     * may visit each key.
+     * also reads up to a few thousand keys, or each key of an interval that spans several maps.
      */
     long count(KeyInterval interval);
 

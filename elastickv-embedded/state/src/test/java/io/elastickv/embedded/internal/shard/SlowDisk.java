@@ -37,6 +37,7 @@ public final class SlowDisk implements DiskAccess {
         INFO,
         KEYS,
         EXPIRIES,
+        EXPIRY_CHANGE,
         REMOVAL
     }
 
@@ -79,8 +80,8 @@ public final class SlowDisk implements DiskAccess {
                 case "describe" -> access(store, Data.INFO, (int) arguments[0], only(arguments[1]));
                 case "put", "remove" -> write(store, (int) arguments[0], only(arguments[1]));
                 case "setExpiry" -> {
-                    access(store, Data.VALUE, (int) arguments[0], only(arguments[1]));
-                    write(store, (int) arguments[0], only(arguments[1]));
+                    access(store, Data.EXPIRY_CHANGE, (int) arguments[0], only(arguments[1]));
+                    access(store, Data.INFO, (int) arguments[0], only(arguments[1]));
                 }
                 case "removeRange" -> access(store, Data.REMOVAL, (int) arguments[0], (KeyInterval) arguments[1]);
                 case "read" -> arguments[1] = observed((int) arguments[0], arguments[1]);
@@ -230,6 +231,11 @@ public final class SlowDisk implements DiskAccess {
     public void prepareRemoval(int slot, KeyInterval interval) {
         access(new Access(Data.REMOVAL, slot, interval));
         access(new Access(Data.EXPIRIES, slot, KeyInterval.ALL));
+    }
+
+    @Override
+    public void prepareExpiry(int slot, byte[] key) {
+        access(new Access(Data.EXPIRY_CHANGE, slot, only(key)));
     }
 
     @Override

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /** A store together with a sorted map that holds the same entries. Each method compares one read with the map. */
@@ -122,6 +123,11 @@ final class StoreModel {
         assertThat(store.countMap(mapPrefix, from, to, now))
                 .isEqualTo(ofMap.stream().filter(key -> !isExpired(key, now)).count());
         assertThat(keysOf(store.keys(from, to, mapPrefix, Integer.MAX_VALUE))).isEqualTo(ofMap);
+        List<byte[]> ordered = store.disk() == null
+                ? null
+                : store.orderedKeys(KeyInterval.withPrefix(mapPrefix), false, Integer.MAX_VALUE);
+        assertThat(ordered == null || new TreeSet<>(keysOf(ordered)).containsAll(ofMap))
+                .isTrue();
         List<Integer> visited = new ArrayList<>();
         for (int slot = store.nextSlot(from, mapPrefix); slot <= to; slot = store.nextSlot(slot + 1, mapPrefix)) {
             visited.add(slot);
