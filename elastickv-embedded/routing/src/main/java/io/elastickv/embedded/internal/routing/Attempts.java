@@ -19,6 +19,7 @@ import io.elastickv.embedded.internal.transport.rpc.NodeRpc;
 import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
 import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
 import java.nio.ByteBuffer;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -216,20 +217,37 @@ final class Attempts {
         read.asked = null;
         boolean here = reader == null ? read.anyStaleness() || !bypassesLocalReplica(read) : reader.equals(self);
         if (endpoint != null && serves && here) {
+            if (read.runningAt == endpoint) {
+                return; // The result of the earlier attempt will be accepted, and a second run would only delay it.
+            }
             ShardEndpoint.ReadReply reply = new ShardEndpoint.ReadReply() {
                 @Override
+                public BooleanSupplier beginSlowRead() {
+                    read.runningAt = endpoint;
+                    return () -> !read.done;
+                }
+
+                @Override
                 public void stillWaiting(long ticket) {
+                    read.runningAt = null;
                     outcomes.onStillWaiting(read, attempt, ticket);
                 }
 
                 @Override
                 public void answered(QueryResult result) {
-                    onLoop(() -> outcomes.onReadAnswer(read, attempt, Status.OK, null, result));
+                    ended(Status.OK, null, result);
                 }
 
                 @Override
                 public void refused(ProposalCallback.Refusal reason, @Nullable String leaderHint) {
-                    onLoop(() -> outcomes.onReadAnswer(read, attempt, Status.of(reason), leaderHint, null));
+                    ended(Status.of(reason), leaderHint, null);
+                }
+
+                private void ended(Status status, @Nullable String hint, @Nullable QueryResult result) {
+                    onLoop(() -> {
+                        read.runningAt = null;
+                        outcomes.onReadAnswer(read, attempt, status, hint, result);
+                    });
                 }
             };
             if (freshEnough(read, endpoint)) {

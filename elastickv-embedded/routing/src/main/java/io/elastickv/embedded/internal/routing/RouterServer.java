@@ -27,6 +27,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -267,6 +268,13 @@ final class RouterServer {
         }
         ShardRoute route = client.route();
         ShardEndpoint.ReadReply reply = new ShardEndpoint.ReadReply() {
+            @Override
+            public BooleanSupplier beginSlowRead() {
+                // The client discards an answer that arrives after the timeout of its attempt.
+                long endNanos = router.scheduler().nanoTime() + ShardClient.ATTEMPT_TIMEOUT_NANOS;
+                return () -> router.scheduler().nanoTime() - endNanos < 0;
+            }
+
             @Override
             public void stillWaiting(long ticket) {
                 responder.reply(RouterProtocol.waiting(ticket));

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 public final class ShardClient implements EventLoop.Ticker {
 
     private static final byte[] NO_ENVELOPE = {};
-    private static final long ATTEMPT_TIMEOUT_NANOS = 2_000_000_000L;
+    static final long ATTEMPT_TIMEOUT_NANOS = 2_000_000_000L;
 
     private final String self;
     private final ShardRoute route;

@@ -22,6 +22,7 @@ import io.elastickv.embedded.internal.servicestate.Footprint;
 import io.elastickv.embedded.internal.shard.Prefetch;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.StateDiscardedException;
+import io.elastickv.embedded.internal.storage.AwaitedReads;
 import io.elastickv.embedded.internal.storage.CachedReads;
 import io.elastickv.embedded.internal.storage.DiskAccess;
 import java.util.Collection;
@@ -29,6 +30,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,6 +53,14 @@ public final class ShardEndpoint {
 
         /** Called if the replica cannot answer the query. */
         void refused(ProposalCallback.Refusal reason, @Nullable String leaderHint);
+
+        /**
+         * Called before the query moves to another thread, where it may take long. Returns a condition that is true
+         * while the caller waits for the result, and that any thread may test. Otherwise the query is refused.
+         */
+        default BooleanSupplier beginSlowRead() {
+            return () -> true;
+        }
     }
 
     /** Receives the outcome of a query that may wait in the leader's lock table. */
@@ -192,6 +202,7 @@ public final class ShardEndpoint {
             run(
                     query,
                     work,
+                    reply,
                     LongPoll.mayWait(query)
                             ? new LongPoll(group.loop(), stateMachine, query, reply, () -> answer(work, reply))
                             : this);
@@ -212,7 +223,7 @@ public final class ShardEndpoint {
         /** Repeats the query. The replica's state only moves forward, so the query needs no new read index. */
         private void runAgain(QueryReply next) {
             long nowMillis = group.clockMillis();
-            run(query, () -> stateMachine.query(query, nowMillis), next);
+            run(query, () -> stateMachine.query(query, nowMillis), reply, next);
         }
 
         @Override
@@ -232,13 +243,14 @@ public final class ShardEndpoint {
             reply.refused(ProposalCallback.Refusal.FAILED, null);
             return;
         }
-        run(query, () -> stateMachine.queryLocal(query, group.loop().wallMillis()), reply);
+        run(query, () -> stateMachine.queryLocal(query, group.loop().wallMillis()), reply, reply);
     }
 
-    private void run(Query query, Supplier<QueryResult> work, QueryReply reply) {
+    /** Runs the query of {@code caller}, and passes the outcome to {@code reply}. */
+    private void run(Query query, Supplier<QueryResult> work, QueryReply caller, QueryReply reply) {
         DiskAccess disk = stateMachine.store().disk();
         if (takesLong(query)) {
-            answerOn(readers, work, reply);
+            answerOn(disk == null ? readers : disk.scanners(), whileAwaited(work, caller), reply);
         } else if (disk == null) {
             answer(work, reply);
         } else if (query instanceof SlotQuery) {
@@ -251,8 +263,13 @@ public final class ShardEndpoint {
                         (result, failure) -> answerOn(group.loop()::executeUnlessEnded, work, reply));
             }
         } else if (!answer(() -> CachedReads.call(work), reply)) {
-            answerOn(disk.readers(), work, reply);
+            answerOn(disk.readers(), whileAwaited(work, caller), reply);
         }
+    }
+
+    private static Supplier<QueryResult> whileAwaited(Supplier<QueryResult> work, QueryReply caller) {
+        BooleanSupplier awaited = caller.beginSlowRead();
+        return () -> AwaitedReads.call(awaited, work);
     }
 
     private void answerOn(Executor executor, Supplier<QueryResult> work, QueryReply reply) {
@@ -283,6 +300,9 @@ public final class ShardEndpoint {
             result = work.get();
         } catch (CachedReads.Miss e) {
             return false;
+        } catch (AwaitedReads.Abandoned e) {
+            reply.refused(ProposalCallback.Refusal.OVERLOADED, null);
+            return true;
         } catch (RuntimeException | OutOfMemoryError e) {
             if (!(e instanceof StateDiscardedException)) {
                 LOG.warn("{}: a query failed", GroupName.of(group.groupId()), e);

@@ -61,7 +61,8 @@ public abstract class ShardOperation {
 
     long attemptDeadlineNanos;
     long retryAtNanos = Long.MIN_VALUE;
-    boolean done;
+    /** Also read by the thread that runs a slow read. */
+    volatile boolean done;
     /** The size that {@link Admission} has counted for the operation, or -1 if the operation is not counted. */
     public int admittedBytes = -1;
     /** Whether the operation waits for admission capacity until its deadline instead of being rejected. */
@@ -171,6 +172,9 @@ public abstract class ShardOperation {
         final Completion<QueryResult> completion;
         /** Whether to ask the leader, because the query needs the leader's lock table. */
         boolean atLeader;
+
+        /** The local replica that is running the query on another thread, or null. */
+        volatile @Nullable ShardEndpoint runningAt;
 
         public Read(
                 int slot,

@@ -37,6 +37,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
@@ -55,6 +56,9 @@ public final class StoreFixture implements AutoCloseable {
 
     /** Counts the queries that the shards hand to a reader thread, such as those for a page or the size of a map. */
     final AtomicInteger longReads = new AtomicInteger();
+
+    /** Runs the queries that {@link #longReads} counts. */
+    volatile Executor readers = Runnable::run;
 
     private final ExecutorService callbacks = Executors.newSingleThreadExecutor(task -> {
         Thread thread = new Thread(task, "test-callbacks");
@@ -149,7 +153,7 @@ public final class StoreFixture implements AutoCloseable {
             groups.add(group);
             router.localAdded(id, new ShardEndpoint(group, machine, read -> {
                 longReads.incrementAndGet();
-                read.run();
+                readers.execute(read);
             }));
         }
         router.open(claims, id -> loop);
