@@ -60,7 +60,7 @@ public final class NodeEviction implements KeyEviction {
     /** Null unless the policy evicts the least recently used keys. */
     private volatile @Nullable RecentUses uses;
 
-    // The last count of evicted keys that a waiting write has seen, and the time of that count. Guarded by this.
+    // The last count of evictions and shortages that a waiting write has seen, and its time. Guarded by this.
     private long progress = -1;
     private long progressNanos;
 
@@ -187,9 +187,10 @@ public final class NodeEviction implements KeyEviction {
         if (!isOn()) {
             return false;
         }
-        long evicted = evictedKeys();
-        if (evicted != progress) {
-            progress = evicted;
+        // A node that has just become full has had no time to evict, however long ago the last key was evicted.
+        long events = evictedKeys() + store.fullNodes().shortages();
+        if (events != progress) {
+            progress = events;
             progressNanos = store.nanoTime();
         }
         return store.nanoTime() - progressNanos < PATIENCE_NANOS;

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,7 @@ public final class FullNodes {
 
     private final Map<String, MemoryReserve> full = new ConcurrentHashMap<>();
 
+    private final AtomicLong shortages = new AtomicLong();
     private volatile BooleanSupplier expectsRoom = () -> false;
     private volatile Function<String, CompletableFuture<Optional<MemoryInfo>>> reports =
             node -> CompletableFuture.completedFuture(Optional.empty());
@@ -62,10 +64,18 @@ public final class FullNodes {
 
     public void set(String node, boolean isFull) {
         if (isFull) {
-            full.computeIfAbsent(node, MemoryReserve::new);
+            full.computeIfAbsent(node, name -> {
+                shortages.incrementAndGet();
+                return new MemoryReserve(name);
+            });
         } else {
             full.remove(node);
         }
+    }
+
+    /** Returns how often a node has become full. */
+    public long shortages() {
+        return shortages.get();
     }
 
     public boolean contains(String node) {
@@ -87,7 +97,8 @@ public final class FullNodes {
         return reserve == null ? CompletableFuture.completedFuture(true) : reserve.take(bytes, nowNanos, reports);
     }
 
-    boolean expectsRoom() {
+    /** Returns whether a write that a full node cannot take should wait. */
+    public boolean expectsRoom() {
         return expectsRoom.getAsBoolean();
     }
 

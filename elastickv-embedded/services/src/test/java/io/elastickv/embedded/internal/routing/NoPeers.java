@@ -1,0 +1,22 @@
+package io.elastickv.embedded.internal.routing;
+
+import io.elastickv.embedded.internal.transport.rpc.Rpc;
+import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
+import io.elastickv.embedded.internal.transport.rpc.RpcHandler;
+
+/** The network of a node that has no peers. */
+final class NoPeers implements Rpc {
+
+    @Override
+    public void register(int method, RpcHandler handler) {}
+
+    @Override
+    public void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
+        throw new AssertionError("called " + peer);
+    }
+
+    @Override
+    public boolean reaches(String peer) {
+        return false;
+    }
+}
