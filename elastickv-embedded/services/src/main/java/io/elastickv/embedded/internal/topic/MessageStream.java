@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Change;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
+import io.elastickv.api.UnavailableException;
 import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.Futures;
@@ -62,7 +63,7 @@ final class MessageStream {
      */
     CompletableFuture<WatchPosition> position(Store caller, SlotRange slots) {
         long deadlineNanos = caller.deadlineNanos();
-        return ensureStarted(caller).thenCompose(running -> read(caller.until(deadlineNanos), slots));
+        return ensureStarted(caller, deadlineNanos).thenCompose(running -> read(caller.until(deadlineNanos), slots));
     }
 
     /** Returns a future that completes when this node has fetched a message, does not need it, or is far behind. */
@@ -77,14 +78,29 @@ final class MessageStream {
         return WatchPosition.read(polls, caller, PREFIX.toByteArray(), slots);
     }
 
-    private synchronized CompletableFuture<Boolean> ensureStarted(Store caller) {
+    private synchronized CompletableFuture<Boolean> ensureStarted(Store caller, long deadlineNanos) {
         if (started == null || started.isCompletedExceptionally()) {
-            long deadlineNanos = caller.deadlineNanos();
-            started = caller.whenActive(ClusterFeature.MESSAGES)
+            started = caller.until(deadlineNanos)
+                    .whenActive(ClusterFeature.MESSAGES)
                     .thenCompose(active -> read(caller.until(deadlineNanos), ALL_SLOTS))
                     .thenApply(this::listenFrom);
+            return started;
         }
-        return started;
+        return progress != null ? started : share(started, caller, deadlineNanos);
+    }
+
+    /** Waits for the attempt of another caller, whose deadline may be earlier or later than this caller's deadline. */
+    private CompletableFuture<Boolean> share(CompletableFuture<Boolean> attempt, Store caller, long deadlineNanos) {
+        CompletableFuture<Boolean> running = new CompletableFuture<>();
+        Runnable cancelTimer = caller.after(
+                Math.max(0, deadlineNanos - caller.nanoTime()),
+                () -> running.completeExceptionally(new UnavailableException("the subscription timed out, because not"
+                        + " every shard has answered. Check that the cluster has formed and that its nodes are up")));
+        Futures.consume(attempt, done -> running.complete(true), failure -> running.complete(false));
+        return running.thenCompose(isRunning -> {
+            cancelTimer.run();
+            return isRunning ? attempt : ensureStarted(caller, deadlineNanos);
+        });
     }
 
     private boolean listenFrom(WatchPosition position) {
