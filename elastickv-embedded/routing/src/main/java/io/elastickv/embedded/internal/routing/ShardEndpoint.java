@@ -12,6 +12,7 @@ import io.elastickv.embedded.internal.command.query.RangeQuery;
 import io.elastickv.embedded.internal.command.query.SlotQuery;
 import io.elastickv.embedded.internal.command.query.SpaceQuery;
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.raft.contract.ReadCallback;
@@ -25,6 +26,7 @@ import io.elastickv.embedded.internal.shard.StateDiscardedException;
 import io.elastickv.embedded.internal.storage.AwaitedReads;
 import io.elastickv.embedded.internal.storage.CachedReads;
 import io.elastickv.embedded.internal.storage.DiskAccess;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -97,6 +99,7 @@ public final class ShardEndpoint {
     private final LeaderQueue queue;
     private final DiskWrites diskWrites;
     private final ServiceGate gate;
+    private final OncePerInterval queryWarnings = new OncePerInterval(Duration.ofMinutes(1));
 
     /**
      * Creates the endpoint of a replica.
@@ -304,8 +307,12 @@ public final class ShardEndpoint {
             reply.refused(ProposalCallback.Refusal.OVERLOADED, null);
             return true;
         } catch (RuntimeException | OutOfMemoryError e) {
-            if (!(e instanceof StateDiscardedException)) {
-                LOG.warn("{}: a query failed", GroupName.of(group.groupId()), e);
+            // A storage that has failed makes every waiting query fail for the same reason.
+            if (!(e instanceof StateDiscardedException) && queryWarnings.tryAcquire(System.nanoTime())) {
+                LOG.warn(
+                        "{}: a query failed; further failures are not logged for a minute",
+                        GroupName.of(group.groupId()),
+                        e);
             }
             reply.refused(ProposalCallback.Refusal.FAILED, null); // The caller asks another replica.
             return true;
