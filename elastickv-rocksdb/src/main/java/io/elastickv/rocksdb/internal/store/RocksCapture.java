@@ -242,6 +242,11 @@ final class RocksCapture implements StoreCapture {
             return stepEntries(out);
         }
 
+        @Override
+        public void rewind() {
+            position = Rows.startOf(slots().first());
+        }
+
         /** Opens a new cursor for each step, because a cursor keeps flushed write buffers in memory. */
         @Override
         public boolean stepEntries(EntrySink sink) throws IOException {

@@ -19,6 +19,7 @@ import io.elastickv.rocksdb.internal.db.Databases;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,7 @@ public final class RocksStore implements ShardStore {
     private final EntryWriter writer;
     private final Preparations preparations;
     private final ExpiredKeys expired;
+    private final List<RocksCapture> exports = new CopyOnWriteArrayList<>();
     private volatile @Nullable RocksCapture capture;
     private long commandIndex;
 
@@ -47,7 +49,7 @@ public final class RocksStore implements ShardStore {
     public RocksStore(Databases node, int first, int last) {
         contents = new Contents(node, first, last);
         writer = new EntryWriter(contents);
-        upkeep = new DiskUpkeep(contents, writer, this::isCapturing);
+        upkeep = new DiskUpkeep(contents, writer, this::hasSnapshot);
         preparations = new Preparations(contents, writer, upkeep);
         expired = new ExpiredKeys(contents);
     }
@@ -191,6 +193,21 @@ public final class RocksStore implements ShardStore {
             upkeep.checkpointBegun();
             return RocksCapture.ofFiles(contents, commandIndex, upkeep::linked);
         });
+    }
+
+    @Override
+    public StoreCapture beginExport(CaptureBound bound) {
+        return contents.locked(() -> {
+            checkKept(contents.first);
+            RocksCapture opened = RocksCapture.ofEntries(contents, commandIndex);
+            exports.removeIf(export -> !export.isOpen());
+            exports.add(opened);
+            return opened;
+        });
+    }
+
+    private boolean hasSnapshot() {
+        return isCapturing() || exports.stream().anyMatch(RocksCapture::isOpen);
     }
 
     private StoreCapture begin(Supplier<RocksCapture> open) {

@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  *       response has the same layout as the response to <i>freeze</i>.
  *   <li>A <i>fetch</i> request reads blocks. The argument is the number of the first block. The response is
  *       {@code complete u8 | total blocks i64 | total entries i64 | count i32}, followed by {@code entries i32 | CRC
- *       i32 | length i32 | payload} for each block. The totals are final only if {@code complete} is 1.
+ *       i32 | length i32 | payload} for each block. The totals are final only if {@code complete} is 1. A block may be
+ *       fetched again until the export ends.
  *   <li>An <i>end</i> request has two uses, depending on the ID in its {@code export} field. With the ID of an export,
  *       the shard discards the state that it captured for that export. With the ID of an export's turn in the
  *       {@link CutQueue}, only that turn ends, so the next export may pause the writes. The response is empty.

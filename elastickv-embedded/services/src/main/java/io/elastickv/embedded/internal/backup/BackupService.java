@@ -143,9 +143,24 @@ public final class BackupService implements Backups, AutoCloseable {
     private BackupInfo export(Path file, Bytes prefix, Duration timeout, Consumer<Progress> listener) {
         long deadlineNanos = deadline(timeout);
         RouteTable first = awaitRoutes(deadlineNanos);
-        return new Exporter(new LeaderCalls(node.rpc::call), files, node.wallMillis, System::nanoTime, this::pause)
+        return exporter()
                 .reportingTo(listener)
                 .export(file, prefix, node.clusterId.get(), () -> presentShards(first), deadlineNanos);
+    }
+
+    /**
+     * Takes a backup that needs no local file. The caller must read the backup promptly, and close it.
+     *
+     * @param timeout the time limit of this call, and of each later reading of the backup
+     */
+    public StreamedBackup stream(Duration timeout) {
+        long deadlineNanos = deadline(timeout);
+        RouteTable first = awaitRoutes(deadlineNanos);
+        return exporter().stream(node.clusterId.get(), () -> presentShards(first), deadlineNanos);
+    }
+
+    private Exporter exporter() {
+        return new Exporter(new LeaderCalls(node.rpc::call), files, node.wallMillis, System::nanoTime, this::pause);
     }
 
     private List<ShardRoute> presentShards(RouteTable first) {

@@ -29,6 +29,19 @@ public interface CapturedState extends AutoCloseable {
      */
     boolean step(EntrySink sink) throws IOException;
 
+    /**
+     * Returns whether the state is a snapshot on disk. Such a state may stay open for a long time, does not hold up
+     * checkpoints, and supports {@link #rewind}.
+     */
+    default boolean isOnDisk() {
+        return false;
+    }
+
+    /** Makes {@link #step} pass the same entries again, in the same order. */
+    default void rewind() {
+        throw new IllegalStateException("a state in memory can be read only once");
+    }
+
     /** Releases the captured state. May be called from any thread. Idempotent. */
     @Override
     void close();

@@ -22,12 +22,14 @@ public final class CheckpointedState implements CapturedState {
 
     private final StateCapture capture;
     private final SlotRanges owned;
-    private final Iterator<CheckpointSource.Part> parts;
+    private final boolean onDisk;
+    private Iterator<CheckpointSource.Part> parts;
     private CheckpointSource.@Nullable Part part;
 
     /** Wraps {@code capture} and takes ownership of it. */
-    public CheckpointedState(StateCapture capture) {
+    public CheckpointedState(StateCapture capture, boolean onDisk) {
         this.capture = capture;
+        this.onDisk = onDisk;
         this.owned = SlotRanges.of(slotsOf(capture));
         this.parts = capture.parts().iterator();
     }
@@ -86,6 +88,20 @@ public final class CheckpointedState implements CapturedState {
                 sink.putEntry(keyIn, keyOffset, keyLength, valueIn, valueOffset, valueLength, version, expiresAtMillis);
             }
         };
+    }
+
+    @Override
+    public boolean isOnDisk() {
+        return onDisk;
+    }
+
+    @Override
+    public void rewind() {
+        capture.parts().stream()
+                .filter(each -> each.kind() == CheckpointFile.Kind.BUCKET)
+                .forEach(CheckpointSource.Part::rewind);
+        parts = capture.parts().iterator();
+        part = null;
     }
 
     @Override

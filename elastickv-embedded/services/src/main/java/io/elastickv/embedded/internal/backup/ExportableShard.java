@@ -12,7 +12,8 @@ import java.util.function.Supplier;
  * A local replica, with the operations that an export needs. All functions must be called on the group's event loop.
  *
  * @param group the replica
- * @param busy reports whether a copy-on-write view of the replica's state is already open for another purpose
+ * @param busy reports whether a copy-on-write view of the replica's state is already open for another purpose, and
+ *     prevents an export
  * @param capture opens a copy-on-write view of the replica's state, or throws an {@link IllegalStateException} if
  *     another view is open
  * @param excerpt copies the entries of a small map; see {@link MapExcerpt#of}

@@ -2,10 +2,7 @@ package io.elastickv.embedded.internal.backup;
 
 import io.elastickv.embedded.internal.backup.BackupProtocol.Fetched;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Standing;
-import io.elastickv.embedded.internal.backup.file.BackupContents;
-import io.elastickv.embedded.internal.backup.file.EntryBlock;
 import io.elastickv.embedded.internal.backup.file.FileProblems;
-import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.contract.FreezeCallback;
@@ -13,11 +10,8 @@ import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.raft.contract.ReadCallback;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.model.Role;
-import io.elastickv.embedded.internal.storage.Timed;
-import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -34,6 +28,8 @@ import org.slf4j.LoggerFactory;
  *   <li>The leader writes the snapshot block by block to a temporary file, called the spool.
  *   <li>The node that writes the backup fetches the blocks from the spool.
  * </ul>
+ *
+ * <p>A snapshot on disk needs no spool. The leader reads such a snapshot as the blocks are fetched.
  *
  * <p>Any failure ends the shard's export and frees the export's resources. The node that writes the backup then starts
  * again.
@@ -65,7 +61,6 @@ final class ShardExport {
     private final SpoolContext context;
     private final Runnable onViewClosed;
     private final byte[] prefix;
-    private final List<byte[]> wanted;
 
     // Used on the event loop only.
     private long token;
@@ -74,11 +69,9 @@ final class ShardExport {
 
     // Used on the writer thread only.
     private @Nullable Spool spool;
-    private EntryBlock.Builder builder = new EntryBlock.Builder();
+    private @Nullable BlockWindow window;
 
-    private volatile @Nullable CapturedState capture;
-    private volatile Set<ByteKey> keptWhenExpired = Set.of();
-    private volatile Set<ByteKey> ephemeralKeys = Set.of();
+    private volatile @Nullable BlockSource source;
     private volatile boolean copied;
     private volatile boolean complete;
     private volatile long touchedNanos;
@@ -93,7 +86,6 @@ final class ShardExport {
     ShardExport(String name, ExportableShard shard, byte[] prefix, SpoolContext context, Runnable onViewClosed) {
         this.onViewClosed = onViewClosed;
         this.prefix = prefix;
-        this.wanted = BackupContents.prefixesFor(prefix);
         this.name = name;
         this.shard = shard;
         this.group = shard.group();
@@ -113,7 +105,8 @@ final class ShardExport {
 
     /** Returns whether this export currently holds a copy-on-write view of the replica's state. */
     boolean holdsState() {
-        return capture != null && !copied;
+        BlockSource present = source;
+        return present != null && !copied && !present.state().isOnDisk();
     }
 
     /** Pauses the shard's writes and takes a snapshot of its state. Must be called on the event loop. */
@@ -140,9 +133,11 @@ final class ShardExport {
                 term = leaderTerm;
                 isFrozen = true;
                 copied = state instanceof MapExcerpt;
-                keptWhenExpired = shard.keptWhenExpired().get();
-                ephemeralKeys = copied ? Set.of() : shard.ephemeralKeys().get();
-                capture = state;
+                source = new BlockSource(
+                        state,
+                        prefix,
+                        shard.keptWhenExpired().get(),
+                        copied ? Set.of() : shard.ephemeralKeys().get());
                 reply.granted(
                         BackupProtocol.encode(new Standing(leaderTerm, index, state.logTimeMillis(), state.slots())));
             }
@@ -181,7 +176,7 @@ final class ShardExport {
                     return;
                 }
                 reply.granted(BackupProtocol.encode(Standing.of(term)));
-                write(ShardExport.this::beginSpool);
+                write(ShardExport.this::begin);
             }
 
             @Override
@@ -195,22 +190,40 @@ final class ShardExport {
     /** Replies with the blocks from {@code firstBlock} on. May be called from any thread. */
     void fetch(long firstBlock, Reply reply) {
         write(() -> {
-            String endReason = ended;
-            Spool from = spool;
-            if (endReason != null) {
-                reply.refused(endReason);
-                return;
-            }
+            Fetched fetched = null;
             try {
-                List<EntryBlock> blocks =
-                        from == null || firstBlock == BackupProtocol.NO_BLOCK ? List.of() : from.read(firstBlock);
-                reply.granted(BackupProtocol.encode(new Fetched(
-                        complete, from == null ? 0 : from.blocks(), from == null ? 0 : from.entries(), blocks)));
-            } catch (IOException e) {
-                reply.refused("the spool file cannot be read: " + FileProblems.describe(e));
-                end("the spool file cannot be read");
+                fetched = ended == null ? read(firstBlock) : null;
+            } catch (IOException | RuntimeException e) {
+                end("the shard's data cannot be read: " + e.getMessage());
+            }
+            if (fetched == null) {
+                reply.refused(String.valueOf(ended));
+            } else {
+                reply.granted(BackupProtocol.encode(fetched));
             }
         });
+    }
+
+    /** Returns null if the export has ended for lack of disk space. */
+    private @Nullable Fetched read(long firstBlock) throws IOException {
+        // A snapshot on disk keeps the entries that are overwritten or deleted, so it also takes space.
+        if (window != null && endIfDiskIsFull()) {
+            return null;
+        }
+        if (firstBlock >= 0 && window != null) {
+            return window.fetch(firstBlock);
+        }
+        return firstBlock >= 0 && spool != null
+                ? new Fetched(complete, spool.blocks(), spool.entries(), spool.read(firstBlock))
+                : new Fetched(false, 0, 0, List.of());
+    }
+
+    /** Keeps the export from using up the disk space that the log needs. Returns whether the export has ended. */
+    private boolean endIfDiskIsFull() {
+        if (context.usableBytes.getAsLong() < context.reserveBytes) {
+            end("the node's disk has less than " + (context.reserveBytes >> 20) + " MiB of free space");
+        }
+        return ended != null;
     }
 
     private void write(Runnable task) {
@@ -222,8 +235,13 @@ final class ShardExport {
         }
     }
 
-    private void beginSpool() {
-        if (ended != null) {
+    private void begin() {
+        BlockSource from = source;
+        if (ended != null || from == null) {
+            return;
+        }
+        if (from.state().isOnDisk()) {
+            window = new BlockWindow(from);
             return;
         }
         try {
@@ -237,44 +255,21 @@ final class ShardExport {
 
     /** Writes the next few entries to the temporary file, and then yields the writer thread to other tasks. */
     private void step() {
-        CapturedState state = capture;
+        BlockSource from = source;
         Spool to = spool;
-        if (ended != null || state == null || to == null) {
+        if (from == null || to == null || endIfDiskIsFull()) {
             return;
         }
         try {
-            if (context.usableBytes.getAsLong() < context.reserveBytes) {
-                // An export must not use up the disk space that the log needs.
-                end("the node's disk has less than " + (context.reserveBytes >> 20) + " MiB of free space");
-                return;
-            }
-            long logTimeMillis = state.logTimeMillis();
-            boolean more = state.step(
-                    (keyIn, keyOffset, keyLength, valueIn, valueOffset, valueLength, version, expiresAtMillis) -> {
-                        boolean gone = Timed.isExpired(expiresAtMillis, logTimeMillis)
-                                && !contains(keptWhenExpired, keyIn, keyOffset, keyLength);
-                        if (gone
-                                || !isWanted(keyIn, keyOffset, keyLength)
-                                || contains(ephemeralKeys, keyIn, keyOffset, keyLength)) {
-                            return;
-                        }
-                        builder.add(keyIn, keyOffset, keyLength, valueIn, valueOffset, valueLength, expiresAtMillis);
-                        if (builder.isFull()) {
-                            to.add(builder.build());
-                        }
-                    });
-            if (more) {
+            if (from.step(to::add)) {
                 write(this::step);
                 return;
-            }
-            if (!builder.isEmpty()) {
-                to.add(builder.build());
             }
             if (!copied) {
                 onViewClosed.run();
             }
-            state.close();
-            capture = null;
+            from.state().close();
+            source = null;
             complete = true;
         } catch (IOException e) {
             LOG.warn("export {} failed: {}", name, FileProblems.describe(e));
@@ -285,19 +280,6 @@ final class ShardExport {
         }
     }
 
-    private static boolean contains(Set<ByteKey> keys, byte[] keyIn, int offset, int length) {
-        return !keys.isEmpty() && keys.contains(new ByteKey(Arrays.copyOfRange(keyIn, offset, offset + length)));
-    }
-
-    private boolean isWanted(byte[] keyIn, int offset, int length) {
-        for (byte[] start : wanted) {
-            if (length >= start.length && Arrays.equals(keyIn, offset, offset + start.length, start, 0, start.length)) {
-                return !ReservedKeys.isOfWatch(keyIn, offset, length);
-            }
-        }
-        return false;
-    }
-
     /** Ends the export and frees its resources. May be called from any thread. Idempotent. */
     void end(String reason) {
         synchronized (this) {
@@ -305,6 +287,11 @@ final class ShardExport {
                 return;
             }
             ended = reason;
+        }
+        BlockSource present = source;
+        if (present != null && present.state().isOnDisk()) {
+            // Closing the replica does not close this snapshot, so do not depend on the replica's event loop.
+            present.state().close();
         }
         group.loop().executeUnlessEnded(() -> {
             if (isFrozen) {
@@ -325,14 +312,14 @@ final class ShardExport {
     }
 
     private void free() {
-        CapturedState state = capture;
-        capture = null;
-        if (state != null) {
-            state.close();
+        BlockSource from = source;
+        source = null;
+        if (from != null) {
+            from.state().close();
         }
         Spool done = spool;
         spool = null;
-        builder = new EntryBlock.Builder();
+        window = null;
         if (done != null) {
             try {
                 done.close();

@@ -20,7 +20,7 @@ import java.util.List;
 final class Spool implements AutoCloseable {
 
     /** The maximum size of one fetch response, unless a single block is larger. */
-    private static final int FETCH_BYTES = 1 << 20;
+    static final int FETCH_BYTES = 1 << 20;
 
     private record BlockLocation(long offset, int length, int entries, int crc) {}
 

@@ -31,7 +31,7 @@ class CheckpointedStateTest {
 
     private static Set<String> exported(ShardStateMachine machine) throws Exception {
         Set<String> keys = new TreeSet<>();
-        try (CheckpointedState state = new CheckpointedState(machine.beginCapture())) {
+        try (CheckpointedState state = new CheckpointedState(machine.beginExport(), false)) {
             boolean more = true;
             while (more) {
                 more = state.step((key, offset, length, value, valueOffset, valueLength, version, expires) ->
@@ -64,7 +64,7 @@ class CheckpointedStateTest {
             assertThat(apply(machine, new OwnershipCommand.GiveSlots(1, 2, 0, GIVEN_UP_TO, 2)))
                     .isEqualTo(new CommandResult.Done());
             assertThat(exported(machine)).isEqualTo(kept).isNotEqualTo(all);
-            try (CheckpointedState state = new CheckpointedState(machine.beginCapture())) {
+            try (CheckpointedState state = new CheckpointedState(machine.beginExport(), false)) {
                 assertThat(state.slots()).containsExactly(new SlotRange(GIVEN_UP_TO + 1, 16383));
             }
         }

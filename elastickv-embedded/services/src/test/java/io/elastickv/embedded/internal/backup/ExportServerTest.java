@@ -54,6 +54,7 @@ class ExportServerTest {
     private final List<TestCapture> captures = new ArrayList<>();
     private long usableBytes = Long.MAX_VALUE;
     private boolean busy;
+    private boolean onDisk;
     private ReplicaFixture replica;
     private ExportServer server;
 
@@ -77,7 +78,7 @@ class ExportServerTest {
     }
 
     /** A capture of 2,000 entries, a quarter of which have expired. */
-    private static final class TestCapture implements CapturedState {
+    private final class TestCapture implements CapturedState {
         private int next;
         private boolean closed;
 
@@ -106,6 +107,16 @@ class ExportServerTest {
                         key, 0, key.length, value, 0, value.length, 7, next % 4 == 0 ? 1000 : next % 4 == 1 ? 1001 : 0);
             }
             return next < 2000;
+        }
+
+        @Override
+        public boolean isOnDisk() {
+            return onDisk;
+        }
+
+        @Override
+        public void rewind() {
+            next = 0;
         }
 
         @Override
@@ -250,6 +261,49 @@ class ExportServerTest {
         Runnable fetch = writerTasks.poll();
         fetch.run();
         return answer.granted();
+    }
+
+    @Test
+    void aSnapshotOnDiskIsReadOnDemandWithoutAFileAndWithoutDelayingCheckpoints() {
+        onDisk = true;
+        cut();
+        fetch(BackupProtocol.NO_BLOCK);
+        assertThat(captures.get(0).next).isZero();
+        assertThat(server.isReserved(SHARD)).isFalse();
+
+        Fetched first = fetch(0);
+        assertThat(first.complete()).isFalse();
+        assertThat(fetch(0)).as("a repeated request").isEqualTo(first);
+        List<EntryBlock> blocks = fetchAll();
+        assertThat(blocks.stream().mapToInt(EntryBlock::entries).sum()).isEqualTo(1500);
+        assertThat(fetchAll()).as("a second pass").isEqualTo(blocks);
+        assertThat(fetch(blocks.size() - 1).blocks()).containsExactly(blocks.get(blocks.size() - 1));
+        assertThat(files.files()).isEmpty();
+
+        ask(RpcMethods.BACKUP_END, 0);
+        assertThat(captures.get(0).closed).isTrue();
+    }
+
+    private List<EntryBlock> fetchAll() {
+        List<EntryBlock> blocks = new ArrayList<>();
+        Fetched fetched;
+        do {
+            fetched = fetch(blocks.size());
+            blocks.addAll(fetched.blocks());
+        } while (!fetched.complete() || blocks.size() < fetched.totalBlocks());
+        assertThat(fetched.totalEntries()).isEqualTo(1500);
+        return blocks;
+    }
+
+    @Test
+    void aSnapshotOnDiskIsGivenUpBeforeTheLogRunsOutOfSpace() {
+        onDisk = true;
+        cut();
+        fetch(0);
+        usableBytes = 999;
+
+        assertThat(fetchRefused()).contains("the node's disk has less than");
+        assertThat(captures.get(0).closed).isTrue();
     }
 
     @Test

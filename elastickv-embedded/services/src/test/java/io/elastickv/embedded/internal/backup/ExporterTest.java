@@ -62,7 +62,8 @@ class ExporterTest {
      */
     private void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
         Request request = BackupProtocol.request(ByteBuffer.wrap(payload));
-        if (method == RpcMethods.BACKUP_END) {
+        boolean keepsAlive = method == RpcMethods.BACKUP_FETCH && request.argument() == BackupProtocol.NO_BLOCK;
+        if (method == RpcMethods.BACKUP_END || keepsAlive) {
             callback.success(ByteBuffer.allocate(0));
         } else if (method != RpcMethods.BACKUP_FETCH) {
             callback.success(ByteBuffer.wrap(BackupProtocol.encode(new Standing(1, 10, 1000, slots(request.shard())))));

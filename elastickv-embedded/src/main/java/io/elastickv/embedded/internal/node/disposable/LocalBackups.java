@@ -4,6 +4,7 @@ import io.elastickv.api.BackupInfo;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.MemoryInfo;
+import io.elastickv.embedded.internal.backup.StreamedBackup;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.LossMarker;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -50,6 +51,38 @@ final class LocalBackups {
     }
 
     LocalNode.Export export(Duration timeout) throws IOException {
+        // The data of the disk storage may not fit on the disk twice. Other nodes prefer a file, because an upload
+        // from a file survives the loss of a leader.
+        return node.context().config().storesOnDisk() ? stream(timeout) : exportToFile(timeout);
+    }
+
+    private LocalNode.Export stream(Duration timeout) {
+        StreamedBackup backup = node.backups().stream(timeout);
+        warnIfTooLarge(backup.length());
+        return new LocalNode.Export() {
+            @Override
+            public long takenMillis() {
+                return backup.takenMillis();
+            }
+
+            @Override
+            public long length() {
+                return backup.length();
+            }
+
+            @Override
+            public InputStream open() {
+                return backup.open();
+            }
+
+            @Override
+            public void close() {
+                backup.close();
+            }
+        };
+    }
+
+    private LocalNode.Export exportToFile(Duration timeout) throws IOException {
         Path file = Files.createDirectories(directory).resolve("outgoing-" + exports.incrementAndGet());
         BackupInfo info;
         long length;

@@ -71,8 +71,8 @@ public interface LocalShard {
         ShardStateMachine machine = stateMachine();
         return new ExportableShard(
                 group(),
-                machine::isCapturing,
-                () -> new CheckpointedState(machine.beginCapture()),
+                () -> machine.isCapturing() && !machine.usesDisk(),
+                () -> new CheckpointedState(machine.beginExport(), machine.usesDisk()),
                 prefix -> MapExcerpt.of(machine, prefix),
                 () -> machine.system().intents.keysWithPendingExpiry(),
                 () -> machine.system().leases.ephemeralKeys());

@@ -317,6 +317,11 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         return completeState().beginCapture(appliedIndex.getPlain(), store -> store.beginCheckpoint(captureBound));
     }
 
+    /** Like {@link #beginCapture()}, for a backup. See {@link ShardStore#beginExport}. */
+    public StateCapture beginExport() {
+        return completeState().beginCapture(appliedIndex.getPlain(), store -> store.beginExport(captureBound));
+    }
+
     /**
      * Reads a state from a checkpoint without changing this state machine. Must not be called on the apply thread.
      *

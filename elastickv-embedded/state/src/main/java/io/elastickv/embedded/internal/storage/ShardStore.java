@@ -122,7 +122,15 @@ public interface ShardStore extends AutoCloseable {
         return beginCapture(bound);
     }
 
-    /** Returns whether a snapshot is open. */
+    /**
+     * Like {@link #beginCapture}, for a backup. A store on {@link #disk} opens an independent snapshot, whose parts can
+     * be rewound. Such a snapshot needs no memory, does not prevent other snapshots, and outlives the store.
+     */
+    default StoreCapture beginExport(CaptureBound bound) {
+        return beginCapture(bound);
+    }
+
+    /** Returns whether a snapshot is open that prevents another snapshot. */
     boolean isCapturing();
 
     /** Makes the open snapshot fail, if there is one. */

@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.backup.file;
 
 import io.elastickv.api.BackupInfo;
 import io.elastickv.api.InvalidRequestException;
-import io.elastickv.embedded.internal.backup.file.BackupFormat.BlockHeader;
 import io.elastickv.embedded.internal.backup.file.BackupFormat.Header;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
@@ -10,10 +9,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,13 +26,8 @@ public final class BackupWriter implements AutoCloseable {
     private final Path target;
     private final Path unfinished;
     private final NodeFile file;
-    private final Header header;
-    private final CRC32C crc = new CRC32C();
-    private final ByteBuffer head = ByteBuffer.allocate(BackupFormat.HEADER_BYTES);
+    private final BackupEncoder encoder;
     private long position;
-    private long blocks;
-    private long entries;
-    private long payloadBytes;
     private boolean done;
 
     private BackupWriter(NodeFiles files, Path target, Path unfinished, NodeFile file, Header header) {
@@ -43,7 +35,7 @@ public final class BackupWriter implements AutoCloseable {
         this.target = target;
         this.unfinished = unfinished;
         this.file = file;
-        this.header = header;
+        this.encoder = new BackupEncoder(header);
     }
 
     /**
@@ -73,8 +65,7 @@ public final class BackupWriter implements AutoCloseable {
         try {
             file = files.openForWriting(unfinished);
             BackupWriter writer = new BackupWriter(files, target, unfinished, file, header);
-            BackupFormat.putHeader(writer.head.clear(), header, writer.crc);
-            writer.write(writer.head.flip());
+            writer.write(writer.encoder.header());
             return writer;
         } catch (IOException e) {
             if (file != null) {
@@ -105,10 +96,7 @@ public final class BackupWriter implements AutoCloseable {
 
     /** Appends a block of entries that belong to {@code shard}. */
     public void add(int shard, EntryBlock block) {
-        write(BackupFormat.TYPE_ENTRIES, shard, block.entries(), block.crc(), block.payload());
-        blocks++;
-        entries += block.entries();
-        payloadBytes += block.payload().limit();
+        write(encoder.block(shard, block));
     }
 
     /**
@@ -117,11 +105,7 @@ public final class BackupWriter implements AutoCloseable {
      * @param cuts one element per shard, with the counts of the blocks and entries that were {@linkplain #add added}
      */
     public BackupInfo commit(List<ShardCut> cuts) {
-        ByteBuffer end = ByteBuffer.allocate(BackupFormat.END_FIXED_BYTES + cuts.size() * BackupFormat.CUT_BYTES);
-        end.putLong(entries).putLong(payloadBytes).putInt(cuts.size());
-        cuts.forEach(cut -> BackupFormat.putCut(end, cut));
-        end.flip();
-        write(BackupFormat.TYPE_END, -1, 0, BackupFormat.crc(crc, end, 0, end.limit()), end);
+        write(encoder.end(cuts));
         try {
             file.force(true);
             file.close();
@@ -135,18 +119,14 @@ public final class BackupWriter implements AutoCloseable {
         } catch (IOException e) {
             throw FileProblems.of(done ? "syncing" : "writing", done ? target : unfinished, e);
         }
-        return new BackupInfo(
-                header.clusterId(), Instant.ofEpochMilli(header.takenAtMillis()), header.shards(), entries, position);
+        return encoder.info(position);
     }
 
-    private void write(int type, int shard, int count, int payloadCrc, ByteBuffer payload) {
-        BackupFormat.putBlockHeader(
-                head.clear(),
-                new BlockHeader(type, blocks, header.salt(), shard, count, payload.limit(), payloadCrc),
-                crc);
+    private void write(List<ByteBuffer> pieces) {
         try {
-            write(head.flip());
-            write(payload.duplicate().position(0));
+            for (ByteBuffer piece : pieces) {
+                write(piece);
+            }
         } catch (IOException e) {
             throw FileProblems.of("writing", unfinished, e);
         }

@@ -279,6 +279,11 @@ public final class TrackedStore implements ShardStore {
     }
 
     @Override
+    public StoreCapture beginExport(CaptureBound bound) {
+        return store.beginExport(bound);
+    }
+
+    @Override
     public long logTimeMillis() {
         return store.logTimeMillis();
     }

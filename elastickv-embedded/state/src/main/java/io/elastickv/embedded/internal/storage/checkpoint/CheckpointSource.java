@@ -87,6 +87,11 @@ public interface CheckpointSource {
          */
         default void attach(Path attachment) throws IOException {}
 
+        /** Makes {@link #stepEntries} start again at the first entry. Only the snapshots of a store on disk can. */
+        default void rewind() {
+            throw new IllegalStateException("the entries of this part can be read only once");
+        }
+
         /** Releases this part, so that the capture can stop preserving the part's data. */
         void release();
     }
