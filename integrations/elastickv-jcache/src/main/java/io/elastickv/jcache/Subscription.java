@@ -7,6 +7,7 @@ import io.elastickv.api.Change;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.Watch;
 import io.elastickv.api.WatchCursor;
+import io.elastickv.embedded.internal.shared.JdkTimer;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -63,6 +64,7 @@ final class Subscription<K, V> {
 
     @SuppressWarnings("unchecked") // The cast is safe, because the listener only consumes keys and values.
     Subscription(Cache<K, V> cache, EntryStore<K, V> store, CacheEntryListenerConfiguration<K, V> settings) {
+        JdkTimer.start();
         this.cache = cache;
         this.store = store;
         synchronous = settings.isSynchronous();

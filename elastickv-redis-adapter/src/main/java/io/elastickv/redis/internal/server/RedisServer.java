@@ -6,6 +6,7 @@ import io.elastickv.api.ClusterListener;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.collection.HeapLimits;
+import io.elastickv.embedded.internal.shared.JdkTimer;
 import io.elastickv.embedded.internal.shared.MessageBus;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.embedded.internal.shared.SlotScans;
@@ -141,6 +142,7 @@ public final class RedisServer implements Server, AutoCloseable {
      * @throws UncheckedIOException if the address cannot be bound
      */
     public RedisServer(ElastickvNode node, Config config) {
+        JdkTimer.start();
         this.node = node;
         this.config = config;
         if (config.mode() == ServerMode.CLUSTER && SlotScans.find(node).isEmpty()) {

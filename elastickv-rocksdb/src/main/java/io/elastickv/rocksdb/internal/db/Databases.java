@@ -17,8 +17,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -44,9 +42,6 @@ public final class Databases implements AutoCloseable {
     /** The name of the marker file for a range of slots whose checkpoints may be corrupt. */
     private static final Pattern SUSPECT = Pattern.compile("verify-([0-9]{1,5})-([0-9]{1,5})");
 
-    /** Lets one store at a time compact its deleted data. */
-    public final Semaphore compaction = new Semaphore(1);
-
     /** Lets one of the readers at a time read a large value, so that the readers together need little memory. */
     public final Object largeValues = new Object();
 
@@ -58,7 +53,7 @@ public final class Databases implements AutoCloseable {
     private final Set<Database> open = ConcurrentHashMap.newKeySet();
     private final ThreadPoolExecutor readers;
     private final ThreadPoolExecutor scanners;
-    private final ThreadPoolExecutor workers;
+    private final Workers workers;
     private final CompletableFuture<Boolean> freed = new CompletableFuture<>();
     private final References references = new References(this::free);
 
@@ -78,18 +73,12 @@ public final class Databases implements AutoCloseable {
         // After the shutdown, a task runs in its caller, where it fails at once.
         readers = newReaders(node, READER);
         scanners = newReaders(node, READER + "-long");
-        workers = new ThreadPoolExecutor(
-                0,
-                Integer.MAX_VALUE,
-                10,
-                TimeUnit.SECONDS,
-                new SynchronousQueue<>(),
-                NodeThreads.named(node, "disk-worker"),
-                (task, pool) -> task.run());
+        workers = new Workers(node);
         long rowBytes = RowCache.shareOf(memoryBytes);
         rows = RowCache.shared(rowBytes);
         tuning = new Tuning(memoryBytes - rowBytes, space());
-        buffers = new WriteBuffers(Math.min(memoryBytes / 2, space().scale(WriteBuffers.MAX_BYTES)), open, workers);
+        NativeThreads.acquire();
+        buffers = new WriteBuffers(Math.min(memoryBytes / 2, space().scale(WriteBuffers.MAX_BYTES)), open);
         LOG.debug(
                 "node {}: RocksDB {} uses up to {} MiB for its cache and write buffers",
                 node,
@@ -139,8 +128,7 @@ public final class Databases implements AutoCloseable {
         return Thread.currentThread().getName().contains(READER);
     }
 
-    /** Returns an executor that starts every task at once. Each database runs only a few tasks at a time. */
-    public Executor workers() {
+    public Workers workers() {
         return workers;
     }
 
@@ -237,6 +225,7 @@ public final class Databases implements AutoCloseable {
 
     private void free() {
         tuning.close();
+        NativeThreads.release();
         freed.complete(true);
     }
 
@@ -248,10 +237,10 @@ public final class Databases implements AutoCloseable {
         readers.shutdown();
         scanners.shutdown();
         references.close(() -> open.forEach(Database::close));
-        workers.shutdown();
+        workers.shutDown();
         try {
             freed.get(CLOSE_SECONDS, TimeUnit.SECONDS);
-            workers.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
+            workers.awaitEnd(CLOSE_SECONDS);
             readers.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
             scanners.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {

@@ -50,7 +50,7 @@ public final class Flushes {
     void written(long bytes, int ranges) {
         if (ranges > 0 && activeRanges.addAndGet(ranges) >= MAX_RANGES) {
             activeRanges.set(0);
-            node.workers().execute(this::flush);
+            var unused = flushSoon();
         }
         activeBytes.addAndGet(bytes);
         node.buffers.written(bytes);
@@ -68,9 +68,7 @@ public final class Flushes {
 
     /** Implements {@link DiskAccess#whenWritable}. */
     public CompletableFuture<?> whenWritable() {
-        return isWritable()
-                ? WRITABLE
-                : CompletableFuture.runAsync(() -> await(this::isWritable, POLL_NANOS), node.workers());
+        return isWritable() ? WRITABLE : when(this::isWritable, POLL_NANOS);
     }
 
     /** Waits until a bulk load may continue. A load leaves room in the buffers for the writes of other shards. */
@@ -90,6 +88,11 @@ public final class Flushes {
         } catch (StorageException e) {
             LOG.debug("a database that has ended is not flushed", e);
         }
+    }
+
+    /** Like {@link #flush}, but does not block. The future fails if the database has failed or is closed. */
+    CompletableFuture<?> flushSoon() {
+        return when(this::tryFlush, POLL_NANOS);
     }
 
     private synchronized boolean tryFlush() {
@@ -124,30 +127,22 @@ public final class Flushes {
     private CompletableFuture<?> start() {
         database.run(db -> db.flush(node.tuning.flushes));
         long bytes = takeActiveBytes();
-        return CompletableFuture.runAsync(
-                () -> {
-                    try {
-                        await(() -> database.property("num-immutable-mem-table") == 0, POLL_NANOS);
-                    } finally {
-                        node.buffers.released(bytes);
-                    }
+        return when(() -> database.property("num-immutable-mem-table") == 0, POLL_NANOS)
+                .whenComplete((flushed, failure) -> node.buffers.released(bytes))
+                .thenRun(() -> {
                     if (watching.compareAndSet(false, true)) {
-                        var unused = CompletableFuture.runAsync(this::watchBacklog, node.workers());
+                        var unused =
+                                when(this::measureBacklog, BACKLOG_POLL_NANOS).thenRun(() -> watching.set(false));
                     }
-                },
-                node.workers());
+                });
     }
 
-    private void watchBacklog() {
-        await(
-                () -> {
-                    backlog = Math.max(
-                            database.property("num-files-at-level0") / CONGESTED_LEVEL0_FILES,
-                            database.property("estimate-pending-compaction-bytes") / CONGESTED_COMPACTION_BYTES);
-                    return backlog == 0;
-                },
-                BACKLOG_POLL_NANOS);
-        watching.set(false);
+    /** Returns whether the compactions have caught up. */
+    private boolean measureBacklog() {
+        backlog = Math.max(
+                database.property("num-files-at-level0") / CONGESTED_LEVEL0_FILES,
+                database.property("estimate-pending-compaction-bytes") / CONGESTED_COMPACTION_BYTES);
+        return backlog == 0;
     }
 
     private long takeActiveBytes() {
@@ -162,9 +157,20 @@ public final class Flushes {
         node.buffers.released(takeActiveBytes());
     }
 
+    private CompletableFuture<?> when(BooleanSupplier condition, long pollNanos) {
+        return node.workers().when(() -> holds(condition), pollNanos);
+    }
+
+    private boolean holds(BooleanSupplier condition) {
+        if (condition.getAsBoolean()) {
+            return true;
+        }
+        database.checkBackgroundWork();
+        return false;
+    }
+
     private void await(BooleanSupplier condition, long pollNanos) {
-        while (!condition.getAsBoolean()) {
-            database.checkBackgroundWork();
+        while (!holds(condition)) {
             LockSupport.parkNanos(pollNanos);
         }
     }

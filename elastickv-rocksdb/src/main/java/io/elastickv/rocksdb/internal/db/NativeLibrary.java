@@ -30,6 +30,11 @@ public final class NativeLibrary {
         if (loaded) {
             return;
         }
+        // RocksDB runs a program to detect musl. The JDK's thread that waits for the program inherits the context class
+        // loader, and would keep the application in memory for another minute.
+        Thread thread = Thread.currentThread();
+        ClassLoader loader = thread.getContextClassLoader();
+        thread.setContextClassLoader(ClassLoader.getSystemClassLoader());
         try {
             checkPlatform();
             extractAndLoad();
@@ -40,6 +45,8 @@ public final class NativeLibrary {
             }
         } catch (LinkageError e) {
             throw new StorageException(PREFIX + "org.rocksdb:rocksdbjni " + VERSION + "x is not on the class path.", e);
+        } finally {
+            thread.setContextClassLoader(loader);
         }
         loaded = true;
     }

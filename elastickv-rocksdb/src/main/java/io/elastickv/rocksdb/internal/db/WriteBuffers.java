@@ -3,7 +3,7 @@ package io.elastickv.rocksdb.internal.db;
 import io.elastickv.embedded.internal.storage.engine.NativeHeap;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.concurrent.Executor;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -16,15 +16,13 @@ final class WriteBuffers {
 
     private final long limitBytes;
     private final Collection<Database> databases;
-    private final Executor workers;
     private final AtomicLong activeBytes = new AtomicLong();
     private final AtomicLong totalBytes = new AtomicLong();
     private final AtomicBoolean choosing = new AtomicBoolean();
 
-    WriteBuffers(long limitBytes, Collection<Database> databases, Executor workers) {
+    WriteBuffers(long limitBytes, Collection<Database> databases) {
         this.limitBytes = limitBytes;
         this.databases = databases;
-        this.workers = workers;
     }
 
     void written(long bytes) {
@@ -45,16 +43,12 @@ final class WriteBuffers {
     /** Starts to flush the largest buffer, if the buffers that receive writes have reached 5/8 of the limit. */
     void flushIfDue() {
         if (activeBytes.get() > limitBytes / 8 * 5 && choosing.compareAndSet(false, true)) {
-            workers.execute(() -> {
-                try {
-                    databases.stream()
-                            .map(Database::flushes)
-                            .max(Comparator.comparingLong(Flushes::activeBytes))
-                            .ifPresent(Flushes::flush);
-                } finally {
-                    choosing.set(false);
-                }
-            });
+            var unused = databases.stream()
+                    .map(Database::flushes)
+                    .max(Comparator.comparingLong(Flushes::activeBytes))
+                    .<CompletableFuture<?>>map(Flushes::flushSoon)
+                    .orElseGet(() -> CompletableFuture.completedFuture(true))
+                    .whenComplete((started, failure) -> choosing.set(false));
         }
     }
 

@@ -85,7 +85,7 @@ final class DiskUpkeep {
                         || staleRows.next(0) < KeySlot.COUNT
                         || !contents.order.mapsToRebuild().isEmpty())
                 && running.compareAndSet(false, true)) {
-            contents.node.workers().execute(() -> work(database, compacts));
+            contents.node.workers().upkeep().execute(() -> work(database, compacts));
         }
     }
 
@@ -102,7 +102,6 @@ final class DiskUpkeep {
     }
 
     private void work(Database database, boolean compacts) {
-        contents.node.compaction.acquireUninterruptibly();
         try {
             staleRows.sweepAll();
             dropForeignRows(database);
@@ -116,7 +115,6 @@ final class DiskUpkeep {
         } catch (StorageException | CompletionException e) {
             LOG.debug("the upkeep of a store ended early; a failed store reports its failure to the replica", e);
         } finally {
-            contents.node.compaction.release();
             running.set(false);
         }
     }

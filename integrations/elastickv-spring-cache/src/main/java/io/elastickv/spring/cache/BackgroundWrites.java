@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.shared.JdkTimer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -114,6 +115,7 @@ final class BackgroundWrites {
     private boolean closed;
 
     BackgroundWrites(String name, Target target, CacheCounters counters, QueueBudget budget) {
+        JdkTimer.start();
         this.name = name;
         this.target = target;
         this.counters = counters;

@@ -8,6 +8,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.MapInfo;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.shared.JdkTimer;
 import io.elastickv.spring.cache.NodeCapacities.Usage;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
@@ -102,6 +103,7 @@ final class CacheMemory {
     private CompletableFuture<Boolean> nextResult = new CompletableFuture<>();
 
     CacheMemory(ElastickvNode node) {
+        JdkTimer.start();
         this.node = node;
     }
 

@@ -1,13 +1,18 @@
 package io.elastickv.embedded.internal.transport;
 
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Defers waking the threads that write to the network, so that a batch of messages from one thread costs only one
  * wake-up per peer. All state is thread-local.
  */
 public final class SendScopes {
-    private final ThreadLocal<Scope> scopes = ThreadLocal.withInitial(Scope::new);
+    /**
+     * Null for the application's threads, where a scope would keep the class loader alive after the node has closed.
+     */
+    @SuppressWarnings("ThreadLocalUsage") // Each channel batches separately.
+    private final ThreadLocal<@Nullable Scope> scopes = new ThreadLocal<>();
 
     private static final class Scope {
         boolean batching;
@@ -34,9 +39,18 @@ public final class SendScopes {
         }
     }
 
+    private Scope scope() {
+        Scope scope = scopes.get();
+        if (scope == null) {
+            scope = new Scope();
+            scopes.set(scope);
+        }
+        return scope;
+    }
+
     /** Wakes the link's sender on this thread's next {@link #flush}. */
     void later(Link link) {
-        scopes.get().add(link);
+        scope().add(link);
     }
 
     /**
@@ -45,7 +59,7 @@ public final class SendScopes {
      */
     public void send(Link link) {
         Scope scope = scopes.get();
-        if (scope.batching) {
+        if (scope != null && scope.batching) {
             scope.add(link);
         } else {
             link.signal();
@@ -53,14 +67,14 @@ public final class SendScopes {
     }
 
     void flush() {
-        scopes.get().flush();
+        scope().flush();
     }
 
     /**
      * Turns on batching for this thread: from now on, {@link #send} defers its wake-up until the next {@link #flush}.
      */
     void batch() {
-        scopes.get().batching = true;
+        scope().batching = true;
     }
 
     /**
@@ -68,7 +82,7 @@ public final class SendScopes {
      * {@code body}.
      */
     public void batched(Runnable body) {
-        Scope scope = scopes.get();
+        Scope scope = scope();
         if (scope.batching) {
             body.run();
             return;

@@ -25,6 +25,7 @@ import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.queue.state.QueueBackups;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
+import io.elastickv.embedded.internal.shared.JdkTimer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -108,6 +109,7 @@ final class Importer {
             checkEmpty(deadlineNanos);
         }
         tokens.raise(contents.millisAboveTokens(), deadlineNanos);
+        JdkTimer.start(); // A failed write is repeated after a delay.
         RepeatedWrites writes = new RepeatedWrites(store.async(), deadlineNanos, nodeClosed);
         try (CollectionImport collections = new CollectionImport(store, writes)) {
             listener.accept(progress(0, info));
