@@ -5,10 +5,11 @@ import ch.qos.logback.classic.Logger;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NodeInfo;
+import io.elastickv.api.OperationInfo;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
-import io.elastickv.embedded.internal.node.replica.ShardMembers;
+import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -137,11 +138,14 @@ final class DisposableProcess {
             return "the members are " + members;
         }
         int wanted = Math.min(names.size(), node.cluster().replicationFactor());
+        boolean isChanging = node.cluster().operations().stream().anyMatch(OperationInfo::isRunning);
         for (ShardHost host : ((EmbeddedNode) node).hosts().values()) {
             Configuration configuration = host.group().status().committedConfiguration();
-            if (configuration.voters().size() < wanted
-                    || !configuration.learners().isEmpty()
-                    || !names.containsAll(ShardMembers.nodes(configuration))) {
+            // The replicas of a node on probation may stay learners.
+            if (configuration.voters().size() < Math.min(2, wanted)
+                    || configuration.members().size() < wanted
+                    || (!configuration.learners().isEmpty() && isChanging)
+                    || !configuration.members().stream().map(MemberId::node).allMatch(names::contains)) {
                 return GroupName.of(host.group().groupId()) + " has " + configuration;
             }
         }

@@ -27,10 +27,10 @@ final class SharedDatabaseWarning {
                 String other = node.attributes().get(ATTRIBUTE);
                 if (other != null && known.add(other)) {
                     LOG.warn(
-                            "The applications {} and {} share one Elastickv cluster, with its data, caches, sessions and"
-                                    + " locks, because they use the same database. Give each application its own"
-                                    + " elastickv.cluster-name. To share the cluster without this warning, set"
-                                    + " elastickv.cluster-name=default.",
+                            "The applications {} and {} share one Elastickv cluster, with its data,"
+                                    + " caches, sessions and locks, because they use the same database. Give each"
+                                    + " application its own elastickv.cluster-name. To share the cluster without"
+                                    + " this warning, set elastickv.cluster-name=default.",
                             own,
                             other);
                 }

@@ -76,9 +76,14 @@ public final class JdbcMeetingPlace implements MeetingPlace {
                 List.of(cluster, MeetingPlaceInput.checkName(name)),
                 statement -> {
                     try (ResultSet row = statement.executeQuery()) {
-                        return row.next()
+                        Optional<Entry> entry = row.next()
                                 ? Optional.of(new Entry(row.getString(1), row.getString(2)))
                                 : Optional.empty();
+                        if (entry.isPresent() && row.next()) {
+                            throw new SQLException("the table elastickv_records has several rows for one record. Keep"
+                                    + " the row with the highest revision, and add the table's primary key");
+                        }
+                        return entry;
                     }
                 });
     }

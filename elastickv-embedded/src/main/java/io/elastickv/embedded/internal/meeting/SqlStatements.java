@@ -59,7 +59,7 @@ final class SqlStatements {
         return run(sql, parameters, execution, false);
     }
 
-    /** Runs an insertion that relies on the primary key to reject a duplicate. */
+    /** Runs the insertion of a record, which relies on the primary key to reject a duplicate. */
     <T> T runWithPrimaryKey(String sql, List<?> parameters, Execution<T> execution) throws IOException {
         return run(sql, parameters, execution, true);
     }
@@ -74,7 +74,11 @@ final class SqlStatements {
                 if (needsKey && dialect == SqlDialect.H2) {
                     awaitPrimaryKeys(connection);
                 }
-                return runWithTables(connection, dialect, sql, parameters, execution);
+                // A restore adds the primary key after the rows. This clause makes the insertion fail until then.
+                String guard = needsKey && dialect == SqlDialect.POSTGRESQL
+                        ? " ON CONFLICT (cluster_name, name) DO NOTHING"
+                        : "";
+                return runWithTables(connection, dialect, sql + guard, parameters, execution);
             }
         } catch (SQLException | RuntimeException e) {
             throw new IOException("The database of the meeting place cannot be used: " + e.getMessage(), e);

@@ -9,6 +9,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NodeInfo;
 import io.elastickv.embedded.DisposableCluster;
+import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.MeetingPlace;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -57,6 +58,30 @@ final class NewcomerIT {
                     .untilAsserted(() -> assertThat(members(old)).containsExactly(old.name()));
             assertThat(old.store().get(KEY)).isPresent();
             assertThat(old.statistics().acceptedLosses()).isZero();
+        }
+    }
+
+    @Test
+    void newNodesVoteAtOnceBesideANodeThatCannotContinueAlone() {
+        try (DisposableCluster cluster = new DisposableCluster(root, builder -> {});
+                ElastickvNode fixed = Elastickv.builder()
+                        .name("fixed")
+                        .port(0)
+                        .dataDirectory(root.resolve("fixed"))
+                        .shards(1)
+                        .meetingPlace(cluster.place())
+                        .start()) {
+            fixed.awaitReady(PATIENCE);
+            await().atMost(PATIENCE)
+                    .ignoreExceptions()
+                    .until(() -> cluster.record().contains("state=RUNNING"));
+
+            cluster.startReady(2);
+
+            await().atMost(PATIENCE)
+                    .untilAsserted(
+                            () -> assertThat(fixed.cluster().shards().get(0).replicas())
+                                    .hasSize(3));
         }
     }
 

@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.common.HostNames;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.handshake.Announcement;
 import io.elastickv.embedded.internal.handshake.Handshakes;
+import io.elastickv.embedded.internal.handshake.PeerSocket;
 import io.elastickv.embedded.internal.transport.frame.FrameReceiver;
 import io.elastickv.embedded.internal.transport.frame.Frames;
 import io.elastickv.embedded.internal.transport.rpc.EncodedMessage;
@@ -14,7 +15,10 @@ import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
 import io.elastickv.embedded.internal.transport.wire.Wire;
 import io.elastickv.embedded.internal.transport.wire.WireLoop;
 import io.elastickv.embedded.internal.transport.wire.Wires;
+import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.nio.channels.UnresolvedAddressException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -264,6 +268,15 @@ public final class ClusterChannel implements AutoCloseable {
     public boolean isConnected(String peer) {
         Link link = links.named(peer);
         return peer.equals(config.nodeName()) ? !closed : link != null && link.reachable;
+    }
+
+    /** Opens a new connection to an address, and returns the name of the node that answers there. Blocks. */
+    public String nameAt(PeerAddress address) throws IOException {
+        try (PeerSocket socket = handshakes.connect(new InetSocketAddress(address.host(), address.port()))) {
+            return socket.peer().node();
+        } catch (UnresolvedAddressException e) {
+            throw new UnknownHostException(address.host());
+        }
     }
 
     /** Returns the names in the current JGroups view, including this node and storage-less members. */

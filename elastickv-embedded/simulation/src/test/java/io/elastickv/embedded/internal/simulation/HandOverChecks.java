@@ -110,8 +110,9 @@ final class HandOverChecks {
         return true;
     }
 
-    boolean votes(Node node, int group) {
-        return voters(committed(group)).contains(node.name);
+    boolean hasReplica(Node node, int group) {
+        return committed(group).members().stream().map(MemberId::node).anyMatch(node.name::equals)
+                && !simulation.catalog().isAdding(group, node.name);
     }
 
     private boolean keepsMajority(Configuration configuration, Node victim) {

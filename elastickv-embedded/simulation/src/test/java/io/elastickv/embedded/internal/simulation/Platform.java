@@ -87,7 +87,7 @@ final class Platform {
                 return node.name + " is still joining or stopping";
             }
             if (!isReady(node)) {
-                return "the new node " + node.name + " does not vote in all shards";
+                return "the new node " + node.name + " lacks a replica of some shard";
             }
             left.remove(node.name);
         }
@@ -280,7 +280,7 @@ final class Platform {
         boolean takesAll = node.number >= simulation.scenario.founders
                 && HandOverRule.newcomerTakesAll(active, catalog.settings().replicationFactor());
         return isActive(node)
-                && (!takesAll || catalog.shards().keySet().stream().allMatch(shard -> checks.votes(node, shard)));
+                && (!takesAll || catalog.shards().keySet().stream().allMatch(shard -> checks.hasReplica(node, shard)));
     }
 
     /** Schedules a deployment step. No step starts after the last fault. */

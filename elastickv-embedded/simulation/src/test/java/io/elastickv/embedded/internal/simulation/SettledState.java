@@ -115,8 +115,10 @@ final class SettledState {
         }
         ReplicaStatus status = leader.group.status();
         Configuration committed = status.committedConfiguration();
+        // A run is shorter than the time for which shards keep their surplus replicas after a disposable node joined.
+        boolean mayHaveSurplus = simulation.scenario.isDisposable() && group != Catalog.GROUP;
         if (!leader.group.configuration().equals(committed)
-                || !committed.learners().isEmpty()) {
+                || (!mayHaveSurplus && !committed.learners().isEmpty())) {
             return "its members are changing: " + committed;
         }
         long staying = state.nodes().values().stream()
@@ -125,17 +127,15 @@ final class SettledState {
         long wanted = group == Catalog.GROUP
                 ? Catalog.replicas((int) staying)
                 : Math.min(state.settings().replicationFactor(), staying);
-        // A run is shorter than the time for which shards keep their surplus replicas after a disposable node joined.
-        boolean mayHaveSurplus = simulation.scenario.isDisposable() && group != Catalog.GROUP;
         if (mayHaveSurplus
                 ? committed.voters().size() < wanted
                 : committed.voters().size() != wanted) {
             return "it has " + committed.voters() + ", not " + wanted + " members";
         }
-        for (String voter : committed.voters()) {
-            Map<Integer, String> its = expected.get(MemberId.node(voter));
-            if (its == null || its.put(group, voter) != null) {
-                return "two of its members are on one node: " + committed.voters();
+        for (String member : committed.members()) {
+            Map<Integer, String> its = expected.get(MemberId.node(member));
+            if (its == null || its.put(group, member) != null) {
+                return "two of its members are on one node: " + committed.members();
             }
         }
         for (PeerProgress progress : leader.group.progress()) {

@@ -2,15 +2,12 @@ package io.elastickv.embedded.internal.node.disposable;
 
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.OncePerInterval;
-import io.elastickv.embedded.internal.handshake.PeerSocket;
 import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.membership.JoinProtocol.Join;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.time.Duration;
 import java.util.function.Function;
-import org.jgroups.stack.IpAddress;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,10 +57,10 @@ final class JoinCheck implements Function<Join, Answer> {
         }
         return Answer.refused(warn(
                 join,
-                "the new node is not listed in the meeting place of the running cluster, so it"
-                        + " uses another meeting place, probably a copy. To give the new node its own cluster, delete the rows of"
-                        + " elastickv_records and elastickv_streams in the copy, empty the copied directory or prefix, or set"
-                        + " another cluster name"));
+                "the new node is not listed in the meeting place of the running cluster, so"
+                        + " it uses another meeting place, probably a copy. To give the new node its own"
+                        + " cluster, delete the rows of elastickv_records and elastickv_streams in the"
+                        + " copy, empty the copied directory or prefix, or set another cluster name"));
     }
 
     private static boolean lists(RecordStore records, Join join) throws IOException {
@@ -72,12 +69,8 @@ final class JoinCheck implements Function<Join, Answer> {
 
     /** Opens a new connection, because the transport would reuse the connection that the new node has opened. */
     private @Nullable String whyUnreachable(Join join) {
-        try (PeerSocket socket = context.channel()
-                .transport()
-                .handshake(new IpAddress(
-                        InetAddress.getByName(join.address().host()),
-                        join.address().port()))) {
-            return socket.peer().node().equals(join.name()) ? null : "another node answers there";
+        try {
+            return context.channel().nameAt(join.address()).equals(join.name()) ? null : "another node answers there";
         } catch (IOException e) {
             return e.toString();
         }

@@ -102,7 +102,8 @@ interface LocalNode {
     /**
      * Records that the record lists this node. The members then look for the node in their own record.
      *
-     * @param latecomer whether the cluster was already running when this node first read the record
+     * @param latecomer whether the cluster was already running when this node first read the record, and all its
+     *     members follow the rule for two voters
      */
     void listed(boolean latecomer);
 

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.disposable;
 
 import io.elastickv.embedded.internal.common.OncePerInterval;
+import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.State;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.Stage;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.Standing;
@@ -271,7 +272,10 @@ final class MeetingLoop {
         }
         attendance.looked(record, last == null);
         if (last == null && disposable) {
-            node.listed(record.state == State.RUNNING && standing.cluster().isEmpty());
+            // A probation can leave two voters, between which the meeting place must be able to decide.
+            node.listed(record.state == State.RUNNING
+                    && standing.cluster().isEmpty()
+                    && record.members().stream().allMatch(Instance::arbitrated));
         }
         answeredNanos = around.nanos();
         last = record;

@@ -67,6 +67,10 @@ final class RecordRepair implements RecordStore.Inspection {
                     || !found.isFormerFull()
                     || around.nanos() - intactNanos < RECENT_NANOS;
         }
+        if (!runs && found.revision > known.revision) {
+            // The cluster has ended, perhaps because an older cluster has repaired the record.
+            return false;
+        }
         if (found.losses != known.losses) {
             // A further loss is final even if the record went back before, because other instances have continued.
             return found.losses < known.losses;
@@ -105,8 +109,8 @@ final class RecordRepair implements RecordStore.Inspection {
         }
         if (warnings.tryAcquire(around.nanos())) {
             LOG.warn(
-                    "node {}: the meeting place has gone back to an older state, or was emptied or replaced. The running"
-                            + " cluster keeps its data, and writes its record and a new backup",
+                    "node {}: the meeting place has gone back to an older state, or was emptied or replaced."
+                            + " The running cluster keeps its data, and writes its record and a new backup",
                     around.name());
         }
     }

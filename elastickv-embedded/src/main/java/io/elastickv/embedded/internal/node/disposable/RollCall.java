@@ -83,17 +83,19 @@ final class RollCall {
                     record.closeRollCall();
                 }
             });
-        } else if (young && inTrouble && number != 0) {
-            noteProgress(records, seen);
+        } else if (number != 0 && unanswered(seen, true).stream().anyMatch(Instance::member)) {
+            // A member runs without its meeting place. The next process must take its full time to find that member.
+            noteProgress(records, seen, 0);
+        } else if (number != 0 && young && inTrouble) {
+            noteProgress(records, seen, TimeUnit.NANOSECONDS.toSeconds(watchedNanos));
         }
     }
 
-    private void noteProgress(RecordStore records, ClusterRecord seen) throws IOException {
-        long seconds = TimeUnit.NANOSECONDS.toSeconds(watchedNanos);
-        if (seconds > seen.watchedSeconds) {
+    private void noteProgress(RecordStore records, ClusterRecord seen, long seconds) throws IOException {
+        if (seconds != seen.watchedSeconds) {
             records.update(record -> {
-                if (record.rollCall == number) {
-                    record.watchedSeconds = Math.max(record.watchedSeconds, seconds);
+                if (record.rollCall == number && record.watchedSeconds == seen.watchedSeconds) {
+                    record.watchedSeconds = seconds;
                 }
             });
         }
@@ -109,9 +111,11 @@ final class RollCall {
 
     /** Returns the instances that are gone. The result is empty until the roll call has ended. */
     List<Instance> silent(ClusterRecord record) {
-        if (!hasEnded(record)) {
-            return List.of();
-        }
+        return hasEnded(record) ? unanswered(record, false) : List.of();
+    }
+
+    /** Returns the instances without an answer that this node has reached, or those that it has not reached. */
+    private List<Instance> unanswered(ClusterRecord record, boolean wereReached) {
         // A new instance may have the name of a crashed instance, and then answers for that name.
         Set<String> answering = new HashSet<>();
         record.instances.values().stream()
@@ -119,7 +123,7 @@ final class RollCall {
                 .forEach(one -> answering.add(one.name()));
         return record.instances.values().stream()
                 .filter(one -> !record.answered.contains(one.id()))
-                .filter(one -> !reached.contains(one.name()) || answering.contains(one.name()))
+                .filter(one -> wereReached == (reached.contains(one.name()) && !answering.contains(one.name())))
                 .toList();
     }
 }

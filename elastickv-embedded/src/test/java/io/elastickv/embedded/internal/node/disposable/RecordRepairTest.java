@@ -139,6 +139,17 @@ class RecordRepairTest implements Waiting {
     }
 
     @Test
+    void aClusterThatWasFoundedFromADumpDoesNotUndoTheRepair() throws IOException {
+        records.update(record -> record.recordLoss("the instances in the dump have ended"));
+        store(200, record -> {
+            record.addFormer("today");
+            record.start("original");
+        });
+
+        assertThat(records.read().isRunning("original")).isTrue();
+    }
+
+    @Test
     void aJoiningNodeLeavesTheMembersTimeForTheRepair() throws IOException {
         cluster = "";
         store(50, record -> record.state = State.STOPPED);

@@ -46,6 +46,25 @@ class RollCallTest implements Waiting {
     }
 
     @Test
+    void noProgressIsHandedOnWhileAMemberIsReachableButCannotAnswer(@TempDir Path root) throws IOException {
+        RecordStore records = RecordStore.standalone(MeetingPlace.directory(root));
+        Standing connected = new Standing("", false, Map.of(), Set.of(), Map.of(), Set.of("blind"), false, true);
+        records.update(record -> {
+            record.instances.put("1", new Instance("1", "blind", "host:1", true, true));
+            record.openRollCall();
+            record.watchedSeconds = 3;
+        });
+        RollCall rollCall = new RollCall(new Surroundings(null, NodeConfig.Deployment.DEFAULT, this, () -> 0, null));
+
+        for (int second = 0; second < 20; second++) {
+            nanos += SECOND;
+            rollCall.maintain(records, records.read(), connected, true);
+        }
+
+        assertThat(records.read().watchedSeconds).isZero();
+    }
+
+    @Test
     void anOutageOfTheMeetingPlaceDoesNotMakeAnInstanceSilent() throws IOException {
         RollCall rollCall = new RollCall(new Surroundings(null, NodeConfig.Deployment.DEFAULT, this, () -> 0, null));
         Standing alone = new Standing("", false, Map.of(), Set.of(), Map.of(), Set.of(), false, true);
