@@ -225,10 +225,13 @@ final class InstanceLossIT {
             long version = old.store().get(KEY).orElseThrow().version();
             cluster.crash(old);
 
-            ElastickvNode next = cluster.startReady(2).get(0);
+            // The first call waits for the roll call and the restore, which take longer than the call's timeout.
+            ElastickvNode next = cluster.start();
+            cluster.start();
             assertThat(next.store().get(KEY).map(VersionedValue::value)).contains(BEFORE);
             assertThat(next.store().get(KEY).orElseThrow().version()).isGreaterThan(version);
             assertThat(next.statistics().acceptedLosses()).isEqualTo(1);
+            cluster.running().forEach(node -> node.awaitReady(PATIENCE));
 
             ElastickvNode returned = cluster.start(old.name(), cluster.directoryOf(old.name()), builder -> {});
             returned.awaitReady(PATIENCE);
