@@ -157,7 +157,7 @@ public final class Store {
     }
 
     public Store withTimeout(Duration timeout) {
-        return new Store(router, callbacks, Timeouts.nanos(timeout), acrossSlots, requests, false);
+        return new Store(router, callbacks, Timeouts.nanos(timeout), acrossSlots, requests.forNewCalls(), false);
     }
 
     /** Returns the time of the node's monotonic clock, to which all deadlines refer. */
@@ -196,7 +196,18 @@ public final class Store {
      * step of a call that is already in progress.
      */
     public Store until(long deadlineNanos) {
-        return new Store(router, callbacks, Math.max(0, deadlineNanos - nanoTime()), acrossSlots, requests, false);
+        long nowNanos = nanoTime();
+        long leftNanos = Math.max(0, deadlineNanos - nowNanos);
+        Requests later = requests.continuing(nowNanos - Math.max(0, timeoutNanos - leftNanos));
+        return new Store(router, callbacks, leftNanos, acrossSlots, later, false);
+    }
+
+    /**
+     * Returns a store for the steps of a call that began at the given time. Under overload, these steps go before newer
+     * calls. Without this method, {@link #until} derives the time from this store's timeout.
+     */
+    public Store continuing(long startNanos) {
+        return new Store(router, callbacks, timeoutNanos, acrossSlots, requests.continuing(startNanos), awaitsStartup);
     }
 
     /**

@@ -31,10 +31,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Requests {
 
+    private static final long NEW_CALL = Long.MIN_VALUE;
+
     private final Router router;
     private final boolean patient;
     private final boolean evenIfFull;
     private final boolean evenIfHeld;
+    private final long callStartNanos;
 
     /**
      * Creates an instance for one kind of caller.
@@ -42,29 +45,40 @@ public final class Requests {
      * @param patient whether the requests wait for admission capacity instead of being rejected
      */
     public Requests(Router router, boolean patient) {
-        this(router, patient, false, false);
+        this(router, patient, false, false, NEW_CALL);
     }
 
-    private Requests(Router router, boolean patient, boolean evenIfFull, boolean evenIfHeld) {
+    private Requests(Router router, boolean patient, boolean evenIfFull, boolean evenIfHeld, long callStartNanos) {
         this.router = router;
         this.patient = patient;
         this.evenIfFull = evenIfFull;
         this.evenIfHeld = evenIfHeld;
+        this.callStartNanos = callStartNanos;
     }
 
     /** Returns an instance that also sends writes to shards that have a replica on a node whose memory is full. */
     public Requests evenIfFull() {
-        return new Requests(router, patient, true, evenIfHeld);
+        return new Requests(router, patient, true, evenIfHeld, callStartNanos);
     }
 
     /** Returns an instance whose requests pass {@link Router#hold}. The router must already be open. */
     public Requests evenIfHeld() {
-        return new Requests(router, patient, evenIfFull, true);
+        return new Requests(router, patient, evenIfFull, true, callStartNanos);
     }
 
     /** Returns an instance whose requests wait for admission capacity, and are refused if a node is full. */
     public Requests patient() {
-        return new Requests(router, true, false, evenIfHeld);
+        return new Requests(router, true, false, evenIfHeld, callStartNanos);
+    }
+
+    /** Returns an instance for the later steps of a call. A start that this instance already knows is kept. */
+    public Requests continuing(long startNanos) {
+        return callStartNanos == NEW_CALL ? new Requests(router, patient, evenIfFull, evenIfHeld, startNanos) : this;
+    }
+
+    /** Returns an instance whose requests begin new calls. */
+    public Requests forNewCalls() {
+        return callStartNanos == NEW_CALL ? this : new Requests(router, patient, evenIfFull, evenIfHeld, NEW_CALL);
     }
 
     /** See {@link Router#whenOpen}. */
@@ -107,7 +121,9 @@ public final class Requests {
      * the capacity.
      */
     public void reserve(int bytes, long deadlineNanos, Completion<Runnable> completion) {
-        Reservation.take(router, patient, bytes, deadlineNanos, completion);
+        Reservation reservation = new Reservation(scheduler().nanoTime(), deadlineNanos, completion);
+        describeCall(reservation);
+        reservation.take(router.admission(), bytes);
     }
 
     /** Sends a command to the shard that owns {@code slot}. Must be called through {@link #whenOpen}. */
@@ -257,8 +273,15 @@ public final class Requests {
         new BlockedRequests<>(scheduler(), deadlineNanos, null, send, completion).send();
     }
 
-    private void submit(@Nullable ShardClient client, ShardOperation operation, int bytes) {
+    private void describeCall(ShardOperation operation) {
         operation.patient = patient;
+        if (callStartNanos != NEW_CALL) {
+            operation.callStartNanos = callStartNanos;
+        }
+    }
+
+    private void submit(@Nullable ShardClient client, ShardOperation operation, int bytes) {
+        describeCall(operation);
         operation.leadersQueue = router.isActive(ClusterFeature.WAIT_QUEUES);
         router.submit(client, operation, bytes);
     }

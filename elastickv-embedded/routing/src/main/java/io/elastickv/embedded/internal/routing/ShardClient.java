@@ -49,6 +49,7 @@ public final class ShardClient implements EventLoop.Ticker {
     private final LongUnaryOperator jitter;
     private final Attempts attempts;
     private final PendingOperations pending;
+    private final SendWindow window;
     private final ClientSession session;
     private final RoutingFailures failures;
     private boolean retired;
@@ -75,6 +76,7 @@ public final class ShardClient implements EventLoop.Ticker {
         this.attempts =
                 new Attempts(self, route, loop, calls, routes, new AnswerHandler(this, failures, jitter), local);
         this.pending = new PendingOperations(loop, this);
+        this.window = new SendWindow(loop, admission, this::attempt);
         this.session = new ClientSession(self, route, loop, this);
     }
 
@@ -132,7 +134,7 @@ public final class ShardClient implements EventLoop.Ticker {
         } else if (operation.patient && shedding != null) {
             shed(operation, shedding);
         } else {
-            attempt(operation);
+            window.offer(operation);
         }
     }
 
@@ -220,6 +222,7 @@ public final class ShardClient implements EventLoop.Ticker {
 
     private void move(ShardOperation operation, ShardClient owner) {
         pending.remove(operation);
+        window.remove(operation);
         if (operation instanceof ShardOperation.Write write) {
             admission.sent(write);
             write.maybeApplied |= write.attemptPending;
@@ -311,6 +314,7 @@ public final class ShardClient implements EventLoop.Ticker {
     }
 
     void retryIn(ShardOperation operation, long nanos) {
+        window.remove(operation);
         if (operation instanceof ShardOperation.Write write) {
             admission.sent(write);
             if (write.home == session && !write.maybeApplied) {
@@ -325,6 +329,7 @@ public final class ShardClient implements EventLoop.Ticker {
         operation.done = true;
         admission.release(operation);
         pending.remove(operation);
+        window.ended(operation);
         if (operation instanceof ShardOperation.Write write) {
             session.ended(write);
         }
@@ -334,6 +339,7 @@ public final class ShardClient implements EventLoop.Ticker {
 
     @Override
     public void tick(long nowNanos) {
+        window.checkSilence(nowNanos);
         List<ShardOperation> due = pending.due(nowNanos);
         if (due.isEmpty()) {
             return;
@@ -390,6 +396,7 @@ public final class ShardClient implements EventLoop.Ticker {
                     && (write.maybeApplied || (write.attemptPending && write.attempts > 0));
             operation.done = true;
             admission.release(operation);
+            window.remove(operation);
             operation.fail(RoutingFailures.of(maybeApplied, failures.where() + ": " + reason));
         }
         pending.clear();

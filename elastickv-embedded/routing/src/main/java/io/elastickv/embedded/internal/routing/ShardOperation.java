@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.command.query.KeyLockQuery;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.routing.admission.Admission;
+import io.elastickv.embedded.internal.routing.admission.Backlog;
 import io.elastickv.embedded.internal.routing.admission.Reservation;
 import io.elastickv.embedded.internal.routing.locktable.WaitTerms;
 import io.elastickv.embedded.internal.routing.table.RouteTable;
@@ -26,6 +27,17 @@ public abstract class ShardOperation {
     final int slot;
     public final long startNanos;
     public final long deadlineNanos;
+
+    /** When the call began of which this operation is a step. Older calls go first under overload. */
+    public long callStartNanos;
+
+    /** The place in the backlog of a {@link SendWindow}, or null. */
+    Backlog.@Nullable Entry<ShardOperation> queued;
+
+    /** Whether a {@link SendWindow} counts the operation as in flight, which it has done since {@link #sentNanos}. */
+    boolean inWindow;
+
+    long sentNanos;
     /**
      * The shard client that owns this operation, or null while the operation is being passed to another shard's client.
      * Other clients read this field only to find out that they are not the owner.
@@ -80,6 +92,7 @@ public abstract class ShardOperation {
     public ShardOperation(int slot, long startNanos, long deadlineNanos) {
         this.slot = slot;
         this.startNanos = startNanos;
+        this.callStartNanos = startNanos;
         this.deadlineNanos = deadlineNanos;
     }
 

@@ -172,7 +172,7 @@ class ShardClientTest {
         List<Sent> inSession = new ArrayList<>();
         for (int i = 0; i < 16_384; i++) {
             wide.write("a" + i);
-            inSession.add(wide.take());
+            inSession.add(wide.takeLater());
         }
         Told<CommandResult> waiting = wide.write("waits");
         assertThat(wide.sent).as("the session is full").isEmpty();
@@ -196,9 +196,10 @@ class ShardClientTest {
         List<Sent> inSession = new ArrayList<>();
         for (int i = 0; i < 16_384; i++) {
             wide.write("a" + i);
-            inSession.add(wide.take());
+            inSession.add(wide.takeLater());
         }
         wide.write("waits");
+        wide.manual.advance(Duration.ofMillis(100));
         inSession.get(5).result(ONE);
         assertThat(wide.sent).as("the span of numbers is what is bounded").isEmpty();
         inSession.get(0).result(ONE);

@@ -165,13 +165,18 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
 
     @Override
     public CompletableFuture<V> computeIfAbsent(K key, Function<? super K, ? extends V> function) {
+        Store later = store.continuing(store.nanoTime());
         return get(key).thenCompose(found -> {
             if (found.isPresent()) {
                 return CompletableFuture.completedFuture(found.get());
             }
             Bytes at = format.storeKey(key);
             V made = function.apply(key);
-            return write(at, made, ifVersion(0).returnPrevious())
+            return map.bounded(
+                            store,
+                            1,
+                            later.async()
+                                    .put(at, format.encode(made), ifVersion(0).returnPrevious()))
                     .thenApply(result -> decode(at, result.previous()).orElse(made));
         });
     }

@@ -114,7 +114,12 @@ final class CallBatch {
             latest = call.deadlineNanos - latest > 0 ? call.deadlineNanos : latest;
         }
         this.deadlineNanos = latest;
-        this.attempt = new TransactionAttempt(store, executor.coordinators, history, deadlineNanos, locking());
+        this.attempt = new TransactionAttempt(
+                store.continuing(expected.get(0).startNanos()),
+                executor.coordinators,
+                history,
+                deadlineNanos,
+                locking());
     }
 
     private KeyLocks.@Nullable Purpose locking() {

@@ -65,6 +65,12 @@ public final class CallExecutor {
     private final LongAdder completedCalls = new LongAdder();
     private final LongAdder conflictedCalls = new LongAdder();
 
+    /**
+     * Blocking callers take this lock before the lock of this object. A burst of thousands of threads then waits here,
+     * and the event loops, which also need this object's lock, do not have to wait behind those threads.
+     */
+    private final Object callerGate = new Object();
+
     // Guarded by this.
     private final CallQueues queues = new CallQueues();
     private long arrivals;
@@ -89,7 +95,7 @@ public final class CallExecutor {
     }
 
     /** Returns whether an unanswered call on this node has declared one of the keys. */
-    public synchronized boolean isBusy(List<Bytes> keys) {
+    public boolean isBusy(List<Bytes> keys) {
         return keys.stream().anyMatch(queues::isInUse);
     }
 
@@ -211,7 +217,10 @@ public final class CallExecutor {
 
     /** @param onEnd runs when the call has been answered or cancelled */
     <T extends @Nullable Object> CompletableFuture<T> submit(QueuedCall<T> call, Runnable onEnd) {
-        Runnable start = enqueue(call);
+        Runnable start;
+        synchronized (call.blocking ? callerGate : this) {
+            start = enqueue(call);
+        }
         Runnable ended = () -> {
             onEnd.run();
             remove(call);

@@ -2,8 +2,8 @@ package io.elastickv.embedded.internal.transaction;
 
 import io.elastickv.api.Bytes;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +22,7 @@ final class CallQueues {
         }
     }
 
-    private final Map<Bytes, KeyUse> keysInUse = new HashMap<>();
+    private final Map<Bytes, KeyUse> keysInUse = new ConcurrentHashMap<>();
 
     boolean isInUse(Bytes key) {
         return keysInUse.containsKey(key);

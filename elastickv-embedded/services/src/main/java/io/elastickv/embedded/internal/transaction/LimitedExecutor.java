@@ -1,8 +1,10 @@
 package io.elastickv.embedded.internal.transaction;
 
+import io.elastickv.embedded.internal.routing.admission.Backlog;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,13 +19,27 @@ final class LimitedExecutor {
         /** Guarded by the enclosing instance. */
         private boolean hasSubmitted;
 
+        /** The place of the first run, if that run had to wait. Guarded by the enclosing instance. */
+        private Backlog.@Nullable Entry<Runnable> firstRun;
+
+        private final long startNanos = nanos.getAsLong();
+        private final long deadlineNanos;
+
+        private Client(long deadlineNanos) {
+            this.deadlineNanos = deadlineNanos;
+        }
+
         @Override
         public void execute(Runnable task) {
             synchronized (LimitedExecutor.this) {
-                Map<Client, Runnable> waiting = hasSubmitted ? repeatedRuns : firstRuns;
+                boolean repeated = hasSubmitted;
                 hasSubmitted = true;
                 if (running == limit) {
-                    waiting.put(this, task);
+                    if (repeated) {
+                        repeatedRuns.put(this, task);
+                    } else {
+                        firstRun = firstRuns.add(task, startNanos, startNanos, deadlineNanos);
+                    }
                     return;
                 }
                 running++;
@@ -37,7 +53,9 @@ final class LimitedExecutor {
          */
         void discardWaitingTask() {
             synchronized (LimitedExecutor.this) {
-                firstRuns.remove(this);
+                if (firstRun != null) {
+                    firstRuns.remove(firstRun);
+                }
                 repeatedRuns.remove(this);
             }
         }
@@ -45,19 +63,21 @@ final class LimitedExecutor {
 
     private final Executor threads;
     private final int limit;
+    private final LongSupplier nanos;
 
     // Guarded by this.
-    private final Map<Client, Runnable> firstRuns = new LinkedHashMap<>();
+    private final Backlog<Runnable> firstRuns = new Backlog<>();
     private final Map<Client, Runnable> repeatedRuns = new LinkedHashMap<>();
     private int running;
 
-    LimitedExecutor(Executor threads, int limit) {
+    LimitedExecutor(Executor threads, int limit, LongSupplier nanos) {
+        this.nanos = nanos;
         this.threads = threads;
         this.limit = limit;
     }
 
-    Client newClient() {
-        return new Client();
+    Client newClient(long deadlineNanos) {
+        return new Client(deadlineNanos);
     }
 
     private void start(Runnable task) {
@@ -81,11 +101,16 @@ final class LimitedExecutor {
     }
 
     private synchronized @Nullable Runnable nextOrRelease() {
-        Map<Client, Runnable> waiting = repeatedRuns.isEmpty() ? firstRuns : repeatedRuns;
-        if (waiting.isEmpty()) {
+        if (!repeatedRuns.isEmpty()) {
+            return repeatedRuns.remove(repeatedRuns.keySet().iterator().next());
+        }
+        firstRuns.postponeLate(nanos.getAsLong());
+        Backlog.Entry<Runnable> next = firstRuns.peek();
+        if (next == null) {
             running--;
             return null;
         }
-        return waiting.remove(waiting.keySet().iterator().next());
+        firstRuns.remove(next);
+        return next.work();
     }
 }

@@ -108,6 +108,10 @@ final class QueuedCall<T extends @Nullable Object> {
         this.timeoutNanos = store.timeout().toNanos();
     }
 
+    long startNanos() {
+        return deadlineNanos - timeoutNanos;
+    }
+
     /**
      * Returns whether the call is queued under keys that were learned from an earlier attempt, because the caller
      * declared no keys.

@@ -51,7 +51,7 @@ public final class Transactions implements Store.AcrossSlots {
      */
     public Transactions(Store store, Coordinators coordinators, Executor threads, Executor functionThreads) {
         this.coordinators = coordinators;
-        this.bodyThreads = new LimitedExecutor(threads, MAX_RUNNING_BODIES);
+        this.bodyThreads = new LimitedExecutor(threads, MAX_RUNNING_BODIES, store::nanoTime);
         this.functionThreads = functionThreads;
         this.executor = new CallExecutor(store, coordinators);
     }
@@ -117,7 +117,7 @@ public final class Transactions implements Store.AcrossSlots {
     }
 
     private <T extends @Nullable Object> CompletableFuture<T> startAlone(Store store, Function<Transaction, T> body) {
-        LimitedExecutor.Client threads = bodyThreads.newClient();
+        LimitedExecutor.Client threads = bodyThreads.newClient(store.deadlineNanos());
         CompletableFuture<T> answer = executor.submitWithTimer(
                 new QueuedCall<>(QueuedCall.Kind.ALONE, List.of(), body::apply, threads, store, false), 0);
         Futures.consume(answer, result -> {}, failure -> threads.discardWaitingTask());

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 final class LimitedExecutorTest {
@@ -14,11 +15,11 @@ final class LimitedExecutorTest {
     @Test
     void aRepeatedRunGoesBeforeWaitingFirstRuns() {
         Queue<Runnable> tasks = new ArrayDeque<>();
-        LimitedExecutor executor = new LimitedExecutor(tasks::add, 1);
+        LimitedExecutor executor = new LimitedExecutor(tasks::add, 1, () -> 0);
         List<String> runs = new ArrayList<>();
-        Executor repeating = executor.newClient();
+        Executor repeating = executor.newClient(100);
         repeating.execute(() -> runs.add("first"));
-        executor.newClient().execute(() -> runs.add("other"));
+        executor.newClient(100).execute(() -> runs.add("other"));
         repeating.execute(() -> runs.add("repeated"));
 
         while (!tasks.isEmpty()) {
@@ -27,5 +28,23 @@ final class LimitedExecutorTest {
         }
 
         assertThat(runs).containsExactly("first", "repeated", "other");
+    }
+
+    @Test
+    void aFirstRunThatHasUsedHalfOfItsTimeGoesLast() {
+        Queue<Runnable> tasks = new ArrayDeque<>();
+        AtomicLong nanos = new AtomicLong();
+        LimitedExecutor executor = new LimitedExecutor(tasks::add, 1, nanos::get);
+        List<String> runs = new ArrayList<>();
+        executor.newClient(100).execute(() -> runs.add("running"));
+        executor.newClient(100).execute(() -> runs.add("late"));
+        nanos.set(60);
+        executor.newClient(160).execute(() -> runs.add("new"));
+
+        while (!tasks.isEmpty()) {
+            tasks.remove().run();
+        }
+
+        assertThat(runs).containsExactly("running", "new", "late");
     }
 }

@@ -6,8 +6,6 @@ import io.elastickv.embedded.internal.routing.ShardOperation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -29,12 +27,12 @@ public final class Admission {
      * The maximum number of patient operations in flight. A patient operation is one that waits in a queue when a limit
      * is reached, instead of being rejected.
      *
-     * <p>The limit is high enough to keep all shards busy, but low enough that an operation finishes soon after it has
-     * been sent. Under overload, operations thus spend most of their time waiting on this node, before they are sent,
-     * and usually time out there. The caller of an operation that was never sent can be sure that the operation had no
-     * effect.
+     * <p>The limit leaves room for the operations that cannot wait.
      */
     private static final int MAX_PATIENT = 4096;
+
+    /** An operation is a later step if its call began at least this long before the operation. */
+    private static final long LATER_STEP_NANOS = 1_000_000L;
 
     private record Waiting(ShardOperation operation, int bytes, Runnable start) {}
 
@@ -47,8 +45,11 @@ public final class Admission {
     private final AtomicInteger patientOperations = new AtomicInteger();
     private final ByteBound sending = new ByteBound(MemoryLimits.HERE.sendingBytes());
 
-    private final Queue<Waiting> waiting = new ConcurrentLinkedQueue<>();
-    private final Queue<Waiting> waitingLarge = new ConcurrentLinkedQueue<>();
+    private final AtomicInteger paced = new AtomicInteger();
+
+    // Changed only with the lock of this object.
+    private final Backlog<Waiting> waiting = new Backlog<>();
+    private final Backlog<Waiting> waitingLarge = new Backlog<>();
     /**
      * Ensures that only one thread at a time starts queued operations. Each thread that wants operations to be started
      * increments this counter. The thread that raises the counter from 0 to 1 does the work, also for the threads that
@@ -77,7 +78,7 @@ public final class Admission {
         return (mayOvertake || queueFor(operationBytes).isEmpty()) && tryReserve(operation, operationBytes);
     }
 
-    private Queue<Waiting> queueFor(int operationBytes) {
+    private Backlog<Waiting> queueFor(int operationBytes) {
         return operationBytes < LARGE_BYTES ? waiting : waitingLarge;
     }
 
@@ -90,7 +91,7 @@ public final class Admission {
         long total = bytes.addAndGet(operationBytes);
         // An operation of any size is admitted if the other operations use at most half of the byte
         // limit.
-        if (count > 1 && (count > maxOperations || total > Math.max(maxBytes, operationBytes + maxBytes / 2))) {
+        if (count > 1 && (count > limitFor(operation) || total > Math.max(maxBytes, operationBytes + maxBytes / 2))) {
             operations.decrementAndGet();
             bytes.addAndGet(-operationBytes);
             if (operation.patient) {
@@ -100,6 +101,12 @@ public final class Admission {
         }
         operation.admittedBytes = operationBytes;
         return true;
+    }
+
+    /** A later step that cannot wait may exceed the limit, because a rejection would waste the call's earlier steps. */
+    private long limitFor(ShardOperation operation) {
+        boolean laterStep = !operation.patient && operation.startNanos - operation.callStartNanos >= LATER_STEP_NANOS;
+        return maxOperations + (laterStep ? maxOperations / 8L : 0);
     }
 
     /** Returns the exception for an operation that is rejected because a limit has been reached. */
@@ -116,7 +123,14 @@ public final class Admission {
      * capacity, the operation is admitted and {@code start} is run.
      */
     public void await(ShardOperation operation, int operationBytes, Runnable start) {
-        queueFor(operationBytes).add(new Waiting(operation, operationBytes, start));
+        synchronized (this) {
+            queueFor(operationBytes)
+                    .add(
+                            new Waiting(operation, operationBytes, start),
+                            operation.callStartNanos,
+                            operation.startNanos,
+                            operation.deadlineNanos);
+        }
         // Another thread may have released capacity just before this operation was queued. That thread found the queue
         // empty and started nothing, so check again here.
         admitWaiting();
@@ -140,17 +154,22 @@ public final class Admission {
     }
 
     private synchronized @Nullable Waiting nextAdmitted() {
-        Waiting small = waiting.peek();
-        Waiting large = waitingLarge.peek();
-        boolean largeFirst =
-                small != null && large != null && large.operation.startNanos - small.operation.startNanos < 0;
+        Backlog.Entry<Waiting> small = waiting.peek();
+        Backlog.Entry<Waiting> large = waitingLarge.peek();
+        boolean largeFirst = small != null
+                && large != null
+                && large.work().operation.callStartNanos - small.work().operation.callStartNanos < 0;
         Waiting next = firstAdmitted(largeFirst ? waitingLarge : waiting);
         return next != null ? next : firstAdmitted(largeFirst ? waiting : waitingLarge);
     }
 
-    private @Nullable Waiting firstAdmitted(Queue<Waiting> queue) {
-        Waiting next = queue.peek();
-        return next == null || !tryReserve(next.operation, next.bytes) ? null : queue.poll();
+    private @Nullable Waiting firstAdmitted(Backlog<Waiting> queue) {
+        Backlog.Entry<Waiting> next = queue.peek();
+        if (next == null || !tryReserve(next.work().operation, next.work().bytes)) {
+            return null;
+        }
+        queue.remove(next);
+        return next.work();
     }
 
     /**
@@ -167,8 +186,9 @@ public final class Admission {
             if (waiting.isEmpty() && waitingLarge.isEmpty()) {
                 return;
             }
-            for (Queue<Waiting> queue : List.of(waiting, waitingLarge)) {
-                queue.removeIf(queued -> nowNanos - queued.operation.deadlineNanos >= 0 && expired.add(queued));
+            for (Backlog<Waiting> queue : List.of(waiting, waitingLarge)) {
+                expired.addAll(queue.removeIf(queued -> nowNanos - queued.operation.deadlineNanos >= 0));
+                queue.postponeLate(nowNanos);
             }
         }
         for (Waiting queued : expired) {
@@ -223,6 +243,15 @@ public final class Admission {
             sending.giveBack(write.sendingBytes);
             write.sendingBytes = 0;
         }
+    }
+
+    /** Changes the number of operations that wait in the send windows of all shards. */
+    public void countPaced(int change) {
+        paced.addAndGet(change);
+    }
+
+    public int paced() {
+        return paced.get();
     }
 
     public void countAttempt(boolean first) {

@@ -16,24 +16,20 @@ import io.elastickv.embedded.internal.routing.ShardOperation;
 public final class Reservation extends ShardOperation {
     private final Completion<Runnable> completion;
 
-    private Reservation(long startNanos, long deadlineNanos, Completion<Runnable> completion) {
+    public Reservation(long startNanos, long deadlineNanos, Completion<Runnable> completion) {
         super(NO_SLOT, startNanos, deadlineNanos);
         this.completion = completion;
     }
 
     /** Reserves capacity for one operation, and completes with the action that releases the capacity. */
-    public static void take(
-            Router router, boolean patient, int bytes, long deadlineNanos, Completion<Runnable> completion) {
-        Admission admission = router.admission();
-        Reservation reservation = new Reservation(router.scheduler().nanoTime(), deadlineNanos, completion);
-        reservation.patient = patient;
-        Runnable admitted = () -> completion.success(() -> admission.release(reservation));
-        if (admission.take(reservation, bytes)) {
+    public void take(Admission admission, int bytes) {
+        Runnable admitted = () -> completion.success(() -> admission.release(this));
+        if (admission.take(this, bytes)) {
             admitted.run();
         } else if (patient) {
-            admission.await(reservation, bytes, admitted);
+            admission.await(this, bytes, admitted);
         } else {
-            reservation.fail(admission.refusal());
+            fail(admission.refusal());
         }
     }
 
