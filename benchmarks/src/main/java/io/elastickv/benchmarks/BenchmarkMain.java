@@ -2,6 +2,7 @@ package io.elastickv.benchmarks;
 
 import io.elastickv.benchmarks.elastic.ElasticCommand;
 import io.elastickv.benchmarks.elastic.HotShardRun;
+import io.elastickv.benchmarks.elastic.OverloadCommand;
 import io.elastickv.benchmarks.measure.ProcessUsage;
 import io.elastickv.benchmarks.measure.Turns;
 import io.elastickv.benchmarks.service.ContentionRun;
@@ -45,6 +46,7 @@ import picocli.CommandLine.TypeConversionException;
         usageHelpAutoWidth = true,
         subcommands = {
             ElasticCommand.class,
+            OverloadCommand.class,
             StorageCommand.class,
             StorageLimitsCommand.class,
             NearCacheCommand.class,
@@ -257,6 +259,7 @@ public final class BenchmarkMain implements Callable<Integer> {
                 .registerConverter(StorageRow.class, choice(StorageRow.class))
                 .registerConverter(StorageLimitsRun.Scenario.class, choice(StorageLimitsRun.Scenario.class))
                 .registerConverter(ElasticCommand.Run.class, choice(ElasticCommand.Run.class))
+                .registerConverter(OverloadCommand.Kind.class, choice(OverloadCommand.Kind.class))
                 .registerConverter(HotShardRun.Keys.class, choice(HotShardRun.Keys.class))
                 .registerConverter(ThroughputRun.Kind.class, choice(ThroughputRun.Kind.class))
                 .registerConverter(ThroughputRun.Via.class, choice(ThroughputRun.Via.class));
