@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.Env;
@@ -40,11 +41,33 @@ class DiskThreadsTest {
                 }
             }
             waits.forEach(CompletableFuture::join);
-            assertThat(Thread.getAllStackTraces().keySet())
-                    .filteredOn(thread ->
-                            !before.contains(thread) && thread.getName().contains("-disk-"))
-                    .hasSizeLessThan(10);
+            assertFewNewThreads(before);
         }
+    }
+
+    @Test
+    void storesThatWaitForTheirUpkeepNeedNoThreadEach() {
+        try (DiskFixture disk = new DiskFixture(directory, 64 << 20)) {
+            List<RocksStore> stores = Stream.generate(disk::newStore).limit(12).toList();
+            stores.forEach(store -> put(store, 0, 1, 1));
+            Set<Thread> before = Thread.getAllStackTraces().keySet();
+            // The upkeep of the first store needs this lock, and the other stores must wait for their turn.
+            stores.get(0).contents.update(() -> {
+                for (RocksStore store : stores) {
+                    store.contents.hasForeignRows = true;
+                    store.compact();
+                }
+            });
+            assertFewNewThreads(before);
+            stores.forEach(RocksStore::close);
+        }
+    }
+
+    private static void assertFewNewThreads(Set<Thread> before) {
+        assertThat(Thread.getAllStackTraces().keySet())
+                .filteredOn(
+                        thread -> !before.contains(thread) && thread.getName().contains("-disk-"))
+                .hasSizeLessThan(10);
     }
 
     @Test
