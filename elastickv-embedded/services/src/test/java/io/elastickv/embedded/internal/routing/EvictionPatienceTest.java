@@ -9,43 +9,31 @@ import io.elastickv.embedded.internal.shared.EvictionPolicy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how long the writes to a full node wait for eviction. */
 final class EvictionPatienceTest {
 
-    private StoreFixture node;
-
-    @BeforeEach
-    void open(@TempDir Path directory) {
-        node = new StoreFixture(directory).open();
-    }
-
-    @AfterEach
-    void close() {
-        node.close();
-    }
-
     @Test
-    void writesWaitAgainWhenANodeBecomesFullAfterAQuietPeriod() {
-        node.router.activated(ClusterVersion.FOURTH);
-        AtomicLong elapsedNanos = new AtomicLong();
-        node.clock.follow(elapsedNanos::get);
-        new NodeEviction("n1", node.store, new NoPeers(), () -> 1).configure(EvictionPolicy.ALL_KEYS_RANDOM);
-        FullNodes full = node.store.fullNodes();
+    void writesWaitAgainWhenANodeBecomesFullAfterAQuietPeriod(@TempDir Path directory) {
+        try (StoreFixture node = new StoreFixture(directory).open()) {
+            node.router.activated(ClusterVersion.FOURTH);
+            AtomicLong elapsedNanos = new AtomicLong();
+            node.clock.follow(elapsedNanos::get);
+            new NodeEviction("n1", node.store, new NoPeers(), () -> 1).configure(EvictionPolicy.ALL_KEYS_RANDOM);
+            FullNodes full = node.store.fullNodes();
 
-        for (int shortage = 0; shortage < 2; shortage++) {
-            full.set("n1", true);
-            assertThat(full.expectsRoom())
-                    .as("at the start of shortage %d", shortage)
-                    .isTrue();
-            elapsedNanos.addAndGet(Duration.ofSeconds(4).toNanos());
-            full.set("n1", true);
-            assertThat(full.expectsRoom()).as("after nothing was evicted").isFalse();
-            full.set("n1", false);
+            for (int shortage = 0; shortage < 2; shortage++) {
+                full.set("n1", true);
+                assertThat(full.expectsRoom())
+                        .as("at the start of shortage %d", shortage)
+                        .isTrue();
+                elapsedNanos.addAndGet(Duration.ofSeconds(4).toNanos());
+                full.set("n1", true);
+                assertThat(full.expectsRoom()).as("after nothing was evicted").isFalse();
+                full.set("n1", false);
+            }
         }
     }
 }

@@ -12,33 +12,19 @@ import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 final class FailedQueriesTest {
 
-    private StoreFixture node;
-
-    @BeforeEach
-    void open(@TempDir Path directory) {
-        node = new StoreFixture(directory).open();
-    }
-
-    @AfterEach
-    void close() {
-        node.close();
-    }
-
     @Test
-    void theQueriesOfAFailedStoreLogOneWarning() {
+    void theQueriesOfAFailedStoreLogOneWarning(@TempDir Path directory) {
         Logger logger = (Logger) LoggerFactory.getLogger(ShardEndpoint.class);
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
         logger.addAppender(log);
-        try {
+        try (StoreFixture node = new StoreFixture(directory).open()) {
             List<ProposalCallback.Refusal> refusals = new ArrayList<>();
             ShardEndpoint.QueryReply reply = new ShardEndpoint.QueryReply() {
                 @Override
