@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The guarantees and limits of {@link KeyValueStore} also apply to this interface. An operation reports every
  * failure, including an invalid argument, by completing its future exceptionally. Cancelling a future does not stop the
- * operation.
+ * operation. Operations that are in flight together may take effect in any order.
  *
  * <p>Futures complete on the node's callback executor, never on the threads that do the node's internal work. A slow
  * dependent stage therefore does not delay the node, but can delay other callbacks.

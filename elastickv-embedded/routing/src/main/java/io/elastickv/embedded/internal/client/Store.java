@@ -396,7 +396,8 @@ public final class Store {
     /** Starts a call that waits for capacity if the node has too many operations in flight. */
     <T extends @Nullable Object> void startPatiently(Call<T> call, Completion<T> completion) {
         awaitStartup();
-        call.start(requests.patient(), deadlineNanos(), completion);
+        long nowNanos = nanoTime();
+        call.start(requests.patient().continuing(nowNanos), nowNanos + timeoutNanos, completion);
     }
 
     private void awaitStartup() {
@@ -413,7 +414,8 @@ public final class Store {
                             + " time spent in your function or transaction body; use withTimeout to allow more time"));
         }
         CompletableFuture<T> future = new CompletableFuture<>();
-        call.start(requests, deadlineNanos(), new Completion<>() {
+        long nowNanos = nanoTime();
+        call.start(requests.continuing(nowNanos), nowNanos + timeoutNanos, new Completion<>() {
             @Override
             public void success(T result) {
                 callback(() -> future.complete(result));

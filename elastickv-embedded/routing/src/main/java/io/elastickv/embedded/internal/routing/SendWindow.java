@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.routing.admission.Admission;
 import io.elastickv.embedded.internal.routing.admission.Backlog;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Paces the first attempts of a shard's operations while the node has very many operations (ADR 0085). The operations
@@ -11,19 +12,23 @@ import java.util.function.Consumer;
  *
  * <p>The window works like the slow start of TCP. The shard may always have its share of {@link #NODE_WINDOW}
  * operations in flight. Each fast answer permits two further operations, and a slow answer withdraws those permits. If
- * no answer arrives at all, the operations are probably waiting for a lock or a leader, and the window doubles.
+ * no answer arrives at all, the operations are probably waiting for a lock or a leader, and the window doubles. Reads
+ * and writes are counted separately, so that a slow log does not delay reads.
  *
  * <p>Must be used on the event loop of the shard's client.
  */
 final class SendWindow implements EventLoop.Ticker {
 
-    /**
-     * Up to this number of operations on the node, nothing is paced. One iteration of the event loops also starts at
-     * most this number of waiting operations, so that the next steps of earlier calls can overtake the rest.
-     */
+    /** Up to this number of operations on the node, nothing is paced. */
     static final int NODE_WINDOW = 512;
 
     private static final int MIN_SHARE = 8;
+
+    /**
+     * One iteration of the event loop starts the shard's share, or this fraction of a long backlog. The next steps of
+     * earlier calls can thus overtake the rest.
+     */
+    private static final int FRACTION_PER_ITERATION = 16;
 
     /** An answer is slow if the answer has taken more than this fraction of the operation's time. */
     private static final int SLOW_FRACTION = 8;
@@ -31,19 +36,30 @@ final class SendWindow implements EventLoop.Ticker {
     private static final long MIN_SILENCE_NANOS = 20_000_000L;
     private static final long MAX_SILENCE_NANOS = 250_000_000L;
 
+    /** The state for either reads or writes. */
+    private static final class Lane {
+        final Backlog<ShardOperation> backlog = new Backlog<>();
+        int inFlight;
+
+        /** How many further operations may start, even beyond the shard's share. An idle lane has no permits. */
+        int permits;
+
+        long silentSinceNanos;
+        long lastLatencyNanos;
+
+        /** Returns the operation whose turn it is, or null if there is none or the window is full. */
+        Backlog.@Nullable Entry<ShardOperation> next(long share, long nowNanos) {
+            backlog.postponeLate(nowNanos);
+            return permits > 0 || inFlight < share ? backlog.peek() : null;
+        }
+    }
+
     private final EventLoop loop;
     private final Admission admission;
     private final Consumer<ShardOperation> send;
-    private final Backlog<ShardOperation> backlog = new Backlog<>();
-
-    private int inFlight;
-
-    /** How many further operations may start, even beyond the shard's share. An idle shard has no permits. */
-    private int permits;
-
+    private final Lane reads = new Lane();
+    private final Lane writes = new Lane();
     private boolean scheduled;
-    private long silentSinceNanos;
-    private long lastLatencyNanos;
 
     SendWindow(EventLoop loop, Admission admission, Consumer<ShardOperation> send) {
         this.loop = loop;
@@ -51,18 +67,23 @@ final class SendWindow implements EventLoop.Ticker {
         this.send = send;
     }
 
+    private Lane laneOf(ShardOperation operation) {
+        return operation instanceof ShardOperation.Write ? writes : reads;
+    }
+
     /** Sends the first attempt of an operation, now or when the operation's turn has come. */
     void offer(ShardOperation operation) {
+        Lane lane = laneOf(operation);
         if (!isPaced(operation)) {
             send.accept(operation);
-        } else if (backlog.isEmpty() && admission.operations() <= NODE_WINDOW) {
+        } else if (lane.backlog.isEmpty() && admission.operations() <= NODE_WINDOW) {
             start(operation);
         } else {
-            if (backlog.isEmpty()) {
-                silentSinceNanos = loop.nowNanos();
+            if (lane.backlog.isEmpty()) {
+                lane.silentSinceNanos = loop.nowNanos();
             }
-            operation.queued =
-                    backlog.add(operation, operation.callStartNanos, operation.startNanos, operation.deadlineNanos);
+            operation.queued = lane.backlog.add(
+                    operation, operation.callStartNanos, operation.startNanos, operation.deadlineNanos);
             admission.countPaced(1);
             schedule();
         }
@@ -78,63 +99,59 @@ final class SendWindow implements EventLoop.Ticker {
     }
 
     private void start(ShardOperation operation) {
+        Lane lane = laneOf(operation);
         operation.inWindow = true;
         operation.sentNanos = loop.nowNanos();
-        inFlight++;
-        permits = Math.max(0, permits - 1);
+        lane.inFlight++;
+        lane.permits = Math.max(0, lane.permits - 1);
         send.accept(operation);
     }
 
     /** Removes an operation that has ended, and adjusts the window to the time that the operation took. */
     void ended(ShardOperation operation) {
-        if (operation.inWindow) {
-            lastLatencyNanos = loop.nowNanos() - operation.sentNanos;
-            boolean slow = lastLatencyNanos > (operation.deadlineNanos - operation.startNanos) / SLOW_FRACTION;
-            leave(operation);
-            if (slow) {
-                permits = 0;
-            } else if (!backlog.isEmpty()) {
-                permits++;
+        boolean sent = operation.inWindow;
+        remove(operation);
+        if (sent) {
+            Lane lane = laneOf(operation);
+            lane.lastLatencyNanos = loop.nowNanos() - operation.sentNanos;
+            if (lane.lastLatencyNanos > (operation.deadlineNanos - operation.startNanos) / SLOW_FRACTION) {
+                lane.permits = 0;
+            } else if (!lane.backlog.isEmpty()) {
+                lane.permits++;
             }
-        } else {
-            dequeue(operation);
         }
     }
 
     /** Removes an operation that pauses or moves to another shard, so that other operations need not wait for it. */
     void remove(ShardOperation operation) {
-        if (operation.inWindow) {
-            leave(operation);
-        } else {
-            dequeue(operation);
-        }
-    }
-
-    private void leave(ShardOperation operation) {
-        operation.inWindow = false;
-        inFlight--;
-        permits = inFlight == 0 && backlog.isEmpty() ? 0 : permits + 1;
-        if (!backlog.isEmpty()) {
-            silentSinceNanos = loop.nowNanos();
-            schedule();
-        }
-    }
-
-    private void dequeue(ShardOperation operation) {
+        Lane lane = laneOf(operation);
         Backlog.Entry<ShardOperation> entry = operation.queued;
         if (entry != null) {
             operation.queued = null;
-            backlog.remove(entry);
+            lane.backlog.remove(entry);
             admission.countPaced(-1);
+        } else if (operation.inWindow) {
+            operation.inWindow = false;
+            lane.inFlight--;
+            lane.permits = lane.inFlight == 0 && lane.backlog.isEmpty() ? 0 : lane.permits + 1;
+            if (!lane.backlog.isEmpty()) {
+                lane.silentSinceNanos = loop.nowNanos();
+                schedule();
+            }
         }
     }
 
     /** Doubles the window if the shard has been silent for too long. Must be called periodically. */
     void checkSilence(long nowNanos) {
-        long limitNanos = Math.max(MIN_SILENCE_NANOS, Math.min(MAX_SILENCE_NANOS, lastLatencyNanos));
-        if (!backlog.isEmpty() && nowNanos - silentSinceNanos >= limitNanos) {
-            silentSinceNanos = nowNanos;
-            permits = Math.max(permits, inFlight);
+        checkSilence(reads, nowNanos);
+        checkSilence(writes, nowNanos);
+    }
+
+    private void checkSilence(Lane lane, long nowNanos) {
+        long limitNanos = Math.max(MIN_SILENCE_NANOS, Math.min(MAX_SILENCE_NANOS, lane.lastLatencyNanos));
+        if (!lane.backlog.isEmpty() && nowNanos - lane.silentSinceNanos >= limitNanos) {
+            lane.silentSinceNanos = nowNanos;
+            lane.permits = Math.max(lane.permits, lane.inFlight);
             schedule();
         }
     }
@@ -149,27 +166,26 @@ final class SendWindow implements EventLoop.Ticker {
     /** Starts waiting operations, once per iteration and after the event loop's tasks. */
     @Override
     public void tick(long nowNanos) {
-        long all = Math.max(1, admission.paced());
-        long share = Math.max(MIN_SHARE, (long) NODE_WINDOW * backlog.size() / all);
+        long waiting = (long) reads.backlog.size() + writes.backlog.size();
+        long share = Math.max(MIN_SHARE, NODE_WINDOW * waiting / Math.max(1, admission.paced()));
         try {
-            for (int started = 0; started < share && hasRoom(share); started++) {
-                backlog.postponeLate(nowNanos);
-                Backlog.Entry<ShardOperation> next = backlog.peek();
+            for (long left = Math.max(share, waiting / FRACTION_PER_ITERATION); left > 0; left--) {
+                Backlog.Entry<ShardOperation> next = next(share, nowNanos);
                 if (next == null) {
                     break;
                 }
-                dequeue(next.work());
+                remove(next.work());
                 start(next.work());
             }
         } finally {
-            scheduled = !backlog.isEmpty() && hasRoom(share);
+            scheduled = next(share, nowNanos) != null;
             if (scheduled) {
                 loop.tickAt(this, nowNanos + 1);
             }
         }
     }
 
-    private boolean hasRoom(long share) {
-        return permits > 0 || inFlight < share;
+    private Backlog.@Nullable Entry<ShardOperation> next(long share, long nowNanos) {
+        return Backlog.earlier(reads.next(share, nowNanos), writes.next(share, nowNanos));
     }
 }

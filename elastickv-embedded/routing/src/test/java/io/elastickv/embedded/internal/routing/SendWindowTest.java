@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 /** Overloads a leader that answers a fixed number of requests in each simulated millisecond, in their order. */
 final class SendWindowTest {
     private static final QueryResult NOTHING = new QueryResult.Value(null);
+    private static final Query GET = new Query.Get("key".getBytes(UTF_8));
     private static final int ANSWERS_PER_MILLI = 2;
     private static final int TIMEOUT_MILLIS = 3_000;
 
@@ -41,13 +42,7 @@ final class SendWindowTest {
 
     private void step(int steps, long callStartNanos) {
         ShardOperation.Read read = new ShardOperation.Read(
-                0,
-                null,
-                new Query.Get("key".getBytes(UTF_8)),
-                0,
-                node.manual.nanos(),
-                callStartNanos + TIMEOUT_MILLIS * 1_000_000L,
-                new Told<>() {
+                0, null, GET, 0, node.manual.nanos(), callStartNanos + TIMEOUT_MILLIS * 1_000_000L, new Told<>() {
                     @Override
                     public synchronized void success(QueryResult result) {
                         if (steps == 1) {
@@ -58,6 +53,10 @@ final class SendWindowTest {
                     }
                 });
         read.callStartNanos = callStartNanos;
+        submit(read);
+    }
+
+    private void submit(ShardOperation.Read read) {
         assertThat(node.admission.take(read, 0)).isTrue();
         node.manual.loop().execute(() -> node.client.take(read));
     }
@@ -141,13 +140,37 @@ final class SendWindowTest {
     @Test
     void aWriteThatTimesOutBeforeItsTurnHasNoEffect() {
         node.withSession(1);
-        IntStream.range(0, 5_000).forEach(i -> call(1));
-        node.manual.run();
+        IntStream.range(0, 2_000).forEach(i -> node.write("key"));
         Told<?> write = node.write(new Command.Clear(), Duration.ofMillis(1));
 
         node.manual.advance(Duration.ofMillis(25));
 
         assertThat(write.failure()).isInstanceOf(OverloadedException.class).hasMessageContaining("too busy to send");
+    }
+
+    @Test
+    void aReadDoesNotWaitForUnansweredWrites() {
+        node.withSession(1);
+        IntStream.range(0, 2_000).forEach(i -> node.write("key"));
+        node.sent.clear();
+
+        Told<QueryResult> read = node.read("key", 0);
+        node.take().result(NOTHING);
+
+        assertThat(read.succeeded()).isTrue();
+    }
+
+    @Test
+    void aCallWithAShortTimeoutOvertakesABacklogThatHasTime() {
+        IntStream.range(0, 5_000).forEach(i -> call(1));
+        node.manual.advance(Duration.ofMillis(1));
+        Told<QueryResult> urgent = new Told<>();
+        long now = node.manual.nanos();
+        submit(new ShardOperation.Read(0, null, GET, 0, now, now + 500_000_000L, urgent));
+
+        serve(500, () -> {});
+
+        assertThat(urgent.succeeded()).isTrue();
     }
 
     @Test

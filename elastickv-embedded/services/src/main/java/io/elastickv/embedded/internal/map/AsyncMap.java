@@ -111,7 +111,9 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
                 ApiMapping.checkKey(entry.getKey());
                 ApiMapping.checkValue(entry.getValue());
             });
-            return putFrom(encoded, 0).exceptionally(AsyncMap::partly).thenRun(() -> {});
+            return putFrom(store.continuing(store.nanoTime()).async(), encoded, 0)
+                    .exceptionally(AsyncMap::partly)
+                    .thenRun(() -> {});
         });
     }
 
@@ -230,18 +232,18 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
         return map.bounded(store, 1, raw.put(at, format.encode(value), options));
     }
 
-    private CompletableFuture<Long> putFrom(List<Map.Entry<Bytes, Bytes>> entries, int from) {
+    private CompletableFuture<Long> putFrom(AsyncKeyValueStore steps, List<Map.Entry<Bytes, Bytes>> entries, int from) {
         List<CompletableFuture<WriteResult>> puts = new ArrayList<>();
         for (long bytes = 0;
                 from + puts.size() < entries.size() && puts.size() < PUTS_AT_A_TIME && bytes < BYTES_AT_A_TIME; ) {
             Map.Entry<Bytes, Bytes> entry = entries.get(from + puts.size());
-            puts.add(raw.put(entry.getKey(), entry.getValue(), plain()));
+            puts.add(steps.put(entry.getKey(), entry.getValue(), plain()));
             bytes += entry.getValue().length();
         }
         return puts.isEmpty()
                 ? CompletableFuture.completedFuture((long) from)
                 : map.bounded(store, puts.size(), Futures.all(puts.stream()))
-                        .thenCompose(done -> putFrom(entries, from + done.size()));
+                        .thenCompose(done -> putFrom(steps, entries, from + done.size()));
     }
 
     private static Long partly(Throwable failure) {

@@ -45,6 +45,30 @@ final class CallOrderTest {
     }
 
     @Test
+    void theWritesOfOneLargeCallGoBeforeNewerCalls(@TempDir Path directory) {
+        try (StoreFixture node = new StoreFixture(directory).open()) {
+            node.store.blocking().put(KEY, KEY);
+            node.clock.follow(() -> elapsedNanos.addAndGet(1_000));
+            Store patient = node.store.patient().direct();
+            List<Runnable> releases = fill(node);
+            CompletableFuture<?> large = patient.async()
+                    .deleteAll(IntStream.range(0, 2_000)
+                            .mapToObj(i -> Bytes.utf8("key" + i))
+                            .toList());
+            CompletableFuture<Long> sentBeforeNewerCall = patient.reserve(0).thenApply(release -> {
+                long sent = node.router.metrics().operations();
+                release.run();
+                return sent;
+            });
+
+            releases.get(0).run();
+
+            assertThat(large).succeedsWithin(Duration.ofSeconds(20));
+            assertThat(sentBeforeNewerCall.join()).isGreaterThan(1_500);
+        }
+    }
+
+    @Test
     void aLaterStepOfAnAsynchronousCallIsNotRefused(@TempDir Path directory) {
         try (StoreFixture node = new StoreFixture(directory).open()) {
             node.store.blocking().put(KEY, KEY);

@@ -32,7 +32,7 @@ public final class Admission {
     private static final int MAX_PATIENT = 4096;
 
     /** An operation is a later step if its call began at least this long before the operation. */
-    private static final long LATER_STEP_NANOS = 1_000_000L;
+    private static final long LATER_STEP_NANOS = 10_000_000L;
 
     private record Waiting(ShardOperation operation, int bytes, Runnable start) {}
 
@@ -154,11 +154,8 @@ public final class Admission {
     }
 
     private synchronized @Nullable Waiting nextAdmitted() {
-        Backlog.Entry<Waiting> small = waiting.peek();
         Backlog.Entry<Waiting> large = waitingLarge.peek();
-        boolean largeFirst = small != null
-                && large != null
-                && large.work().operation.callStartNanos - small.work().operation.callStartNanos < 0;
+        boolean largeFirst = large != null && Backlog.earlier(waiting.peek(), large) == large;
         Waiting next = firstAdmitted(largeFirst ? waitingLarge : waiting);
         return next != null ? next : firstAdmitted(largeFirst ? waiting : waitingLarge);
     }

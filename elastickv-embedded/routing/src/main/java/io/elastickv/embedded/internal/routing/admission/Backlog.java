@@ -18,16 +18,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Backlog<T> {
 
+    /** A call with a shorter timeout gets a head start of a quarter of the difference. */
+    private static final long USUAL_TIMEOUT_NANOS = 5_000_000_000L;
+
     /** A place in the queue. */
     public static final class Entry<T> implements Comparable<Entry<T>> {
         private final T work;
-        private final long callStartNanos;
+        private final long turnNanos;
         private final long lateNanos;
         private final long arrival;
+        private boolean late;
 
-        private Entry(T work, long callStartNanos, long lateNanos, long arrival) {
+        private Entry(T work, long turnNanos, long lateNanos, long arrival) {
             this.work = work;
-            this.callStartNanos = callStartNanos;
+            this.turnNanos = turnNanos;
             this.lateNanos = lateNanos;
             this.arrival = arrival;
         }
@@ -38,13 +42,16 @@ public final class Backlog<T> {
 
         @Override
         public int compareTo(Entry<T> other) {
-            int order = Long.signum(callStartNanos - other.callStartNanos);
-            return order != 0 ? order : Long.compare(arrival, other.arrival);
+            if (late != other.late) {
+                return late ? 1 : -1;
+            }
+            int order = Long.signum(turnNanos - other.turnNanos);
+            order = order != 0 ? order : Long.compare(arrival, other.arrival);
+            return late ? -order : order;
         }
     }
 
-    private final NavigableSet<Entry<T>> timely = new TreeSet<>();
-    private final NavigableSet<Entry<T>> late = new TreeSet<>();
+    private final NavigableSet<Entry<T>> entries = new TreeSet<>();
     private long arrivals;
     private volatile int size;
 
@@ -55,46 +62,44 @@ public final class Backlog<T> {
      * @param startNanos when this step began to wait
      */
     public Entry<T> add(T work, long callStartNanos, long startNanos, long deadlineNanos) {
-        Entry<T> entry = new Entry<>(work, callStartNanos, startNanos + (deadlineNanos - startNanos) / 2, arrivals++);
-        timely.add(entry);
-        count();
+        long turnNanos = callStartNanos + Math.min(deadlineNanos - callStartNanos, USUAL_TIMEOUT_NANOS) / 4;
+        Entry<T> entry = new Entry<>(work, turnNanos, startNanos + (deadlineNanos - startNanos) / 2, arrivals++);
+        entries.add(entry);
+        size = entries.size();
         return entry;
     }
 
     /** Moves the late work at the head of the queue to the back. */
     public void postponeLate(long nowNanos) {
-        while (!timely.isEmpty() && nowNanos - timely.first().lateNanos > 0) {
-            late.add(timely.pollFirst());
+        for (Entry<T> head = peek(); head != null && !head.late && nowNanos - head.lateNanos > 0; head = peek()) {
+            entries.remove(head);
+            head.late = true;
+            entries.add(head);
         }
     }
 
     /** Returns the entry whose turn it is, or null if the queue is empty. */
     public @Nullable Entry<T> peek() {
-        if (!timely.isEmpty()) {
-            return timely.first();
-        }
-        return late.isEmpty() ? null : late.last();
+        return entries.isEmpty() ? null : entries.first();
     }
 
-    /** Removes an entry, and returns whether the entry was still in the queue. */
-    public boolean remove(Entry<T> entry) {
-        boolean removed = timely.remove(entry) || late.remove(entry);
-        count();
-        return removed;
+    /** Returns the one of two entries whose turn comes first. The entries may belong to different queues. */
+    public static <T> @Nullable Entry<T> earlier(@Nullable Entry<T> a, @Nullable Entry<T> b) {
+        return a == null || (b != null && b.compareTo(a) < 0) ? b : a;
+    }
+
+    /** Removes an entry, unless the entry has already left the queue. */
+    public void remove(Entry<T> entry) {
+        entries.remove(entry);
+        size = entries.size();
     }
 
     /** Removes and returns the matching work. */
     List<T> removeIf(Predicate<T> filter) {
         List<T> removed = new ArrayList<>();
-        for (NavigableSet<Entry<T>> entries : List.of(timely, late)) {
-            entries.removeIf(entry -> filter.test(entry.work) && removed.add(entry.work));
-        }
-        count();
+        entries.removeIf(entry -> filter.test(entry.work) && removed.add(entry.work));
+        size = entries.size();
         return removed;
-    }
-
-    private void count() {
-        size = timely.size() + late.size();
     }
 
     public int size() {
