@@ -47,6 +47,16 @@ class BenchmarkIT {
     }
 
     @Test
+    void theOverloadBenchmarkPrintsARowForEachKindOfCall() {
+        StringWriter output = new StringWriter();
+        int exitCode = BenchmarkMain.commandLine(new BenchmarkMain())
+                .setOut(new PrintWriter(output))
+                .execute("overload", "--loads", "1", "--warmup", "1", "--seconds", "1");
+        assertThat(exitCode).isZero();
+        assertThat(output.toString()).contains("| put |", "| merge |", "| transaction |");
+    }
+
+    @Test
     void allShardsServeAgainAfterARestart() throws Exception {
         assertThat(new RestartRun(2_000, 100, 1).run(SETTINGS, directory)).isZero();
     }

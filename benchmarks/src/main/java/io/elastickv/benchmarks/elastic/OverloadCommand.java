@@ -13,8 +13,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -43,7 +46,7 @@ public final class OverloadCommand implements Callable<Integer> {
     }
 
     private static final int KEYS = 100_000;
-    private static final int IN_FLIGHT = 256;
+    private static final int IN_FLIGHT = 1_024;
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -57,7 +60,7 @@ public final class OverloadCommand implements Callable<Integer> {
     @Option(names = "--quota", description = "The process's percentage of one processor, or 0. Needs root on Linux.")
     private int quota;
 
-    @Option(names = "--warmup", description = "The warm-up seconds for each kind, without the quota at first.")
+    @Option(names = "--warmup", description = "The seconds for each warm-up and each measurement of a capacity.")
     private int warmup = 5;
 
     @Option(names = "--seconds", description = "How long the calls of each load arrive.")
@@ -78,12 +81,17 @@ public final class OverloadCommand implements Callable<Integer> {
                 capacity(calls(kind, cluster), warmup);
             }
             limit.limit(List.of(ProcessHandle.current().pid()));
+            // An overload leaves background work behind, so all capacities are measured first.
+            Map<Kind, Double> capacities = new EnumMap<>(Kind.class);
+            for (Kind kind : kinds) {
+                capacities.put(kind, capacity(calls(kind, cluster), warmup));
+            }
             List<String> titles = new ArrayList<>(List.of("Call", "Capacity, calls/s"));
             loads.forEach(load -> titles.add(load + " times"));
             MarkdownTable table = new MarkdownTable(spec.commandLine().getOut(), 1, titles);
             for (Kind kind : kinds) {
                 LongFunction<CompletableFuture<?>> calls = calls(kind, cluster);
-                double capacity = capacity(calls, warmup);
+                double capacity = Objects.requireNonNull(capacities.get(kind));
                 List<String> row =
                         new ArrayList<>(List.of(kind.name().toLowerCase(Locale.ROOT), MarkdownTable.number(capacity)));
                 for (int load : loads) {
