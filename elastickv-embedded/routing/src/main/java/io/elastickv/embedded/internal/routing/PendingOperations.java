@@ -14,6 +14,11 @@ final class PendingOperations {
     /** How long to wait for a former leader's answer, which may already be in transit. */
     private static final long FORMER_LEADER_TIMEOUT_NANOS = 50_000_000L;
 
+    /** A longer list is searched less often, so that the searches leave time for the operations themselves. */
+    private static final int LONG_LIST = 2_048;
+
+    private static final long LONG_LIST_INTERVAL_NANOS = 100_000_000L;
+
     private final EventLoop loop;
     private final EventLoop.Ticker ticker;
 
@@ -21,6 +26,8 @@ final class PendingOperations {
     // them.
     private @Nullable ShardOperation first;
     private @Nullable ShardOperation last;
+    private int size;
+    private long searchedNanos;
 
     /** Whether the ticker is registered. Most shards are idle most of the time, and then need no ticks. */
     private boolean ticked;
@@ -34,6 +41,7 @@ final class PendingOperations {
     }
 
     void add(ShardOperation operation) {
+        size++;
         operation.list = this;
         operation.previous = last;
         if (last == null) {
@@ -44,6 +52,7 @@ final class PendingOperations {
         last = operation;
         if (!ticked) {
             ticked = true;
+            searchedNanos = loop.nowNanos();
             loop.addTicker(ticker);
         }
     }
@@ -64,6 +73,7 @@ final class PendingOperations {
         } else {
             next.previous = previous;
         }
+        size--;
         operation.list = null;
         operation.previous = null;
         operation.next = null;
@@ -102,6 +112,10 @@ final class PendingOperations {
             loop.removeTicker(ticker);
             return List.of();
         }
+        if (size > LONG_LIST && nowNanos - searchedNanos < LONG_LIST_INTERVAL_NANOS) {
+            return List.of();
+        }
+        searchedNanos = nowNanos;
         List<ShardOperation> due = null;
         for (ShardOperation operation = first; operation != null; operation = operation.next) {
             boolean retries = operation.retryAtNanos != Long.MIN_VALUE;

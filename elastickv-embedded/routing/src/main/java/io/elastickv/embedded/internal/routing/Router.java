@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.CallMetrics;
 import io.elastickv.api.ElastickvException;
+import io.elastickv.api.OverloadedException;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.command.Command;
@@ -578,7 +579,10 @@ public final class Router implements Routes {
      * @param bytes the size that counts toward this node's admission limit, or {@link #ALWAYS_ADMITTED}
      */
     void submit(@Nullable ShardClient client, ShardOperation operation, int bytes) {
-        if (bytes == ALWAYS_ADMITTED || admission.take(operation, bytes)) {
+        OverloadedException hopeless = bytes == ALWAYS_ADMITTED || client == null ? null : client.refusal(operation);
+        if (hopeless != null) {
+            operation.fail(hopeless);
+        } else if (bytes == ALWAYS_ADMITTED || admission.take(operation, bytes)) {
             start(client, operation);
         } else if (operation.patient) {
             admission.await(operation, bytes, () -> start(client, operation));

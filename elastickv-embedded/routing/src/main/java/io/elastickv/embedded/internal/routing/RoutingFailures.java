@@ -63,6 +63,13 @@ public final class RoutingFailures {
         }
     }
 
+    OverloadedException backlogTooLong() {
+        return new OverloadedException(
+                where() + ": more operations are waiting than the shard can serve within the timeout;"
+                        + " retry later, or start fewer operations at a time",
+                RETRY_AFTER);
+    }
+
     /** Returns the exception for an operation that has reached its deadline. */
     ElastickvException timedOut(ShardOperation operation, boolean hasSession) {
         boolean maybeApplied =

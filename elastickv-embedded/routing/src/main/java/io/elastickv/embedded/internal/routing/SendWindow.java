@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.routing;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.routing.admission.Admission;
 import io.elastickv.embedded.internal.routing.admission.Backlog;
+import io.elastickv.embedded.internal.routing.admission.DrainRate;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * no answer arrives at all, the operations are probably waiting for a lock or a leader, and the window doubles. Reads
  * and writes are counted separately, so that a slow log does not delay reads.
  *
- * <p>Must be used on the event loop of the shard's client.
+ * <p>Except for {@link #refuses}, the methods must be called on the event loop of the shard's client.
  */
 final class SendWindow implements EventLoop.Ticker {
 
@@ -39,6 +40,7 @@ final class SendWindow implements EventLoop.Ticker {
     /** The state for either reads or writes. */
     private static final class Lane {
         final Backlog<ShardOperation> backlog = new Backlog<>();
+        final DrainRate rate = new DrainRate();
         int inFlight;
 
         /** How many further operations may start, even beyond the shard's share. An idle lane has no permits. */
@@ -71,6 +73,16 @@ final class SendWindow implements EventLoop.Ticker {
         return operation instanceof ShardOperation.Write ? writes : reads;
     }
 
+    /** Returns whether a new asynchronous call should fail at once, because its turn would come after its deadline. */
+    boolean refuses(ShardOperation operation) {
+        Lane lane = laneOf(operation);
+        int waiting = lane.backlog.size();
+        return waiting > NODE_WINDOW
+                && !operation.patient
+                && !operation.isLaterStep()
+                && lane.rate.isHopeless(waiting, operation.deadlineNanos - operation.startNanos);
+    }
+
     /** Sends the first attempt of an operation, now or when the operation's turn has come. */
     void offer(ShardOperation operation) {
         Lane lane = laneOf(operation);
@@ -81,6 +93,7 @@ final class SendWindow implements EventLoop.Ticker {
         } else {
             if (lane.backlog.isEmpty()) {
                 lane.silentSinceNanos = loop.nowNanos();
+                lane.rate.restart(loop.nowNanos());
             }
             operation.queued = lane.backlog.add(
                     operation, operation.callStartNanos, operation.startNanos, operation.deadlineNanos);
@@ -113,6 +126,7 @@ final class SendWindow implements EventLoop.Ticker {
         remove(operation);
         if (sent) {
             Lane lane = laneOf(operation);
+            lane.rate.countServed();
             lane.lastLatencyNanos = loop.nowNanos() - operation.sentNanos;
             if (lane.lastLatencyNanos > (operation.deadlineNanos - operation.startNanos) / SLOW_FRACTION) {
                 lane.permits = 0;
@@ -141,15 +155,19 @@ final class SendWindow implements EventLoop.Ticker {
         }
     }
 
-    /** Doubles the window if the shard has been silent for too long. Must be called periodically. */
-    void checkSilence(long nowNanos) {
-        checkSilence(reads, nowNanos);
-        checkSilence(writes, nowNanos);
+    /** Measures the progress, and doubles the window if the shard has been silent. Must be called periodically. */
+    void checkProgress(long nowNanos) {
+        checkProgress(reads, nowNanos);
+        checkProgress(writes, nowNanos);
     }
 
-    private void checkSilence(Lane lane, long nowNanos) {
+    private void checkProgress(Lane lane, long nowNanos) {
+        if (lane.backlog.isEmpty()) {
+            return;
+        }
+        lane.rate.tick(nowNanos);
         long limitNanos = Math.max(MIN_SILENCE_NANOS, Math.min(MAX_SILENCE_NANOS, lane.lastLatencyNanos));
-        if (!lane.backlog.isEmpty() && nowNanos - lane.silentSinceNanos >= limitNanos) {
+        if (nowNanos - lane.silentSinceNanos >= limitNanos) {
             lane.silentSinceNanos = nowNanos;
             lane.permits = Math.max(lane.permits, lane.inFlight);
             schedule();

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.routing;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.InvalidRequestException.Reason;
+import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.command.field.CommandLimits;
 import io.elastickv.embedded.internal.command.query.QueryResult;
@@ -110,6 +111,12 @@ public final class ShardClient implements EventLoop.Ticker {
     /** Returns whether the shard no longer owns any slots. */
     boolean isRetired() {
         return retired;
+    }
+
+    /** Returns the exception for a new call that has no chance, or null. May be called from any thread. */
+    @Nullable
+    OverloadedException refusal(ShardOperation operation) {
+        return window.refuses(operation) ? failures.backlogTooLong() : null;
     }
 
     /** Starts an operation, or continues an operation from another shard. Must be called on the event loop. */
@@ -339,7 +346,7 @@ public final class ShardClient implements EventLoop.Ticker {
 
     @Override
     public void tick(long nowNanos) {
-        window.checkSilence(nowNanos);
+        window.checkProgress(nowNanos);
         List<ShardOperation> due = pending.due(nowNanos);
         if (due.isEmpty()) {
             return;

@@ -24,6 +24,9 @@ public abstract class ShardOperation {
     /** Used instead of a slot if the operation addresses a shard, whichever slots the shard owns. */
     public static final int NO_SLOT = -1;
 
+    /** An operation is a later step if its call began at least this long before the operation. */
+    private static final long LATER_STEP_NANOS = 10_000_000L;
+
     final int slot;
     public final long startNanos;
     public final long deadlineNanos;
@@ -94,6 +97,11 @@ public abstract class ShardOperation {
         this.startNanos = startNanos;
         this.callStartNanos = startNanos;
         this.deadlineNanos = deadlineNanos;
+    }
+
+    /** Returns whether the call has already invested time, which a rejection of this operation would waste. */
+    public boolean isLaterStep() {
+        return startNanos - callStartNanos >= LATER_STEP_NANOS;
     }
 
     public abstract void fail(ElastickvException failure);

@@ -105,6 +105,30 @@ final class SendWindowTest {
     }
 
     @Test
+    void aNewCallIsRefusedIfItsTurnWouldComeTooLate() {
+        IntStream.range(0, 10_000).forEach(i -> call(1));
+        assertThat(node.client.refusal(read(Duration.ofSeconds(1))))
+                .as("the capacity is unknown")
+                .isNull();
+
+        serve(600, () -> {});
+
+        assertThat(node.client.refusal(read(Duration.ofSeconds(1)))).hasMessageContaining("start fewer operations");
+        assertThat(node.client.refusal(read(Duration.ofSeconds(10)))).isNull();
+        ShardOperation blocking = read(Duration.ofSeconds(1));
+        blocking.patient = true;
+        assertThat(node.client.refusal(blocking)).isNull();
+        ShardOperation laterStep = read(Duration.ofSeconds(1));
+        laterStep.callStartNanos -= 500_000_000;
+        assertThat(node.client.refusal(laterStep)).isNull();
+    }
+
+    private ShardOperation read(Duration timeout) {
+        long now = node.manual.nanos();
+        return new ShardOperation.Read(0, null, GET, 0, now, now + timeout.toNanos(), new Told<>());
+    }
+
+    @Test
     void operationsThatWaitAtTheLeaderDoNotKeepOthersOut() {
         IntStream.range(0, 5_000).forEach(i -> call(1));
         node.manual.run();

@@ -31,9 +31,6 @@ public final class Admission {
      */
     private static final int MAX_PATIENT = 4096;
 
-    /** An operation is a later step if its call began at least this long before the operation. */
-    private static final long LATER_STEP_NANOS = 10_000_000L;
-
     private record Waiting(ShardOperation operation, int bytes, Runnable start) {}
 
     private final int maxOperations;
@@ -105,8 +102,7 @@ public final class Admission {
 
     /** A later step that cannot wait may exceed the limit, because a rejection would waste the call's earlier steps. */
     private long limitFor(ShardOperation operation) {
-        boolean laterStep = !operation.patient && operation.startNanos - operation.callStartNanos >= LATER_STEP_NANOS;
-        return maxOperations + (laterStep ? maxOperations / 8L : 0);
+        return maxOperations + (!operation.patient && operation.isLaterStep() ? maxOperations / 8L : 0);
     }
 
     /** Returns the exception for an operation that is rejected because a limit has been reached. */
