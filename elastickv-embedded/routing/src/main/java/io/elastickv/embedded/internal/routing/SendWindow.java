@@ -34,7 +34,11 @@ final class SendWindow implements EventLoop.Ticker {
     /** An answer is slow if the answer has taken more than this fraction of the operation's time. */
     private static final int SLOW_FRACTION = 8;
 
+    private static final int FAST_FRACTION = 32;
+
+    /** Silence counts at most this much per tick, because a starved event loop would not have seen an answer. */
     private static final long MIN_SILENCE_NANOS = 20_000_000L;
+
     private static final long MAX_SILENCE_NANOS = 250_000_000L;
 
     /** The state for either reads or writes. */
@@ -46,7 +50,7 @@ final class SendWindow implements EventLoop.Ticker {
         /** How many further operations may start, even beyond the shard's share. An idle lane has no permits. */
         int permits;
 
-        long silentSinceNanos;
+        long silentNanos;
         long lastLatencyNanos;
 
         /** Returns the operation whose turn it is, or null if there is none or the window is full. */
@@ -92,7 +96,7 @@ final class SendWindow implements EventLoop.Ticker {
             start(operation);
         } else {
             if (lane.backlog.isEmpty()) {
-                lane.silentSinceNanos = loop.nowNanos();
+                lane.silentNanos = 0;
                 lane.rate.restart(loop.nowNanos());
             }
             operation.queued = lane.backlog.add(
@@ -128,9 +132,10 @@ final class SendWindow implements EventLoop.Ticker {
             Lane lane = laneOf(operation);
             lane.rate.countServed();
             lane.lastLatencyNanos = loop.nowNanos() - operation.sentNanos;
-            if (lane.lastLatencyNanos > (operation.deadlineNanos - operation.startNanos) / SLOW_FRACTION) {
+            long allowedNanos = operation.deadlineNanos - operation.startNanos;
+            if (lane.lastLatencyNanos > allowedNanos / SLOW_FRACTION) {
                 lane.permits = 0;
-            } else if (!lane.backlog.isEmpty()) {
+            } else if (lane.lastLatencyNanos <= allowedNanos / FAST_FRACTION && !lane.backlog.isEmpty()) {
                 lane.permits++;
             }
         }
@@ -149,7 +154,7 @@ final class SendWindow implements EventLoop.Ticker {
             lane.inFlight--;
             lane.permits = lane.inFlight == 0 && lane.backlog.isEmpty() ? 0 : lane.permits + 1;
             if (!lane.backlog.isEmpty()) {
-                lane.silentSinceNanos = loop.nowNanos();
+                lane.silentNanos = 0;
                 schedule();
             }
         }
@@ -165,10 +170,10 @@ final class SendWindow implements EventLoop.Ticker {
         if (lane.backlog.isEmpty()) {
             return;
         }
-        lane.rate.tick(nowNanos);
+        lane.silentNanos += Math.min(MIN_SILENCE_NANOS, lane.rate.tick(nowNanos));
         long limitNanos = Math.max(MIN_SILENCE_NANOS, Math.min(MAX_SILENCE_NANOS, lane.lastLatencyNanos));
-        if (nowNanos - lane.silentSinceNanos >= limitNanos) {
-            lane.silentSinceNanos = nowNanos;
+        if (lane.silentNanos > limitNanos) {
+            lane.silentNanos = 0;
             lane.permits = Math.max(lane.permits, lane.inFlight);
             schedule();
         }

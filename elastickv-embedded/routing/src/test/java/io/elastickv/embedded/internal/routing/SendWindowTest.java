@@ -134,7 +134,7 @@ final class SendWindowTest {
         node.manual.run();
         assertThat(node.sent).hasSize(SendWindow.NODE_WINDOW);
 
-        node.manual.advance(Duration.ofMillis(200));
+        node.manual.advance(Duration.ofMillis(300));
 
         assertThat(node.sent).hasSize(5_000);
         node.read("bystander", 0);
@@ -167,7 +167,7 @@ final class SendWindowTest {
         IntStream.range(0, 2_000).forEach(i -> node.write("key"));
         Told<?> write = node.write(new Command.Clear(), Duration.ofMillis(1));
 
-        node.manual.advance(Duration.ofMillis(25));
+        node.manual.advance(Duration.ofMillis(50));
 
         assertThat(write.failure()).isInstanceOf(OverloadedException.class).hasMessageContaining("too busy to send");
     }

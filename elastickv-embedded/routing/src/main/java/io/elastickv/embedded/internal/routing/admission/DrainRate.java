@@ -29,9 +29,10 @@ public final class DrainRate {
         served++;
     }
 
-    /** Must be called periodically while the backlog is not empty. */
-    public void tick(long nowNanos) {
-        measuredNanos += Math.min(MAX_TICK_NANOS, nowNanos - lastTickNanos);
+    /** Must be called periodically while the backlog is not empty. Returns the time since the previous call. */
+    public long tick(long nowNanos) {
+        long elapsedNanos = nowNanos - lastTickNanos;
+        measuredNanos += Math.min(MAX_TICK_NANOS, elapsedNanos);
         lastTickNanos = nowNanos;
         if (measuredNanos >= INTERVAL_NANOS) {
             // A shard that serves nothing is unavailable and not overloaded, and may return at any moment.
@@ -39,6 +40,7 @@ public final class DrainRate {
             measuredNanos = 0;
             served = 0;
         }
+        return elapsedNanos;
     }
 
     /** Returns whether serving this many entries takes longer than the given time at the measured rate. */
