@@ -1,6 +1,7 @@
 package io.elastickv.embedded.it.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeyValueStore;
@@ -65,8 +66,9 @@ final class ProcessPauseIT {
                 long start = System.nanoTime();
                 store.put(key, Bytes.utf8("" + round));
                 long tookMillis = (System.nanoTime() - start) / 1_000_000;
-                String leader = cluster.awaitLeader(shard);
-                assertThat(leader).isNotEqualTo(old);
+                // The signal takes effect with a delay, so the old leader may still have served the put.
+                String leader = await().atMost(Duration.ofSeconds(20))
+                        .until(() -> cluster.awaitLeader(shard), known -> !known.equals(old));
                 hold(Math.max(0, 3_000 - (System.nanoTime() - start) / 1_000_000));
                 cluster.resume(paused);
                 // As soon as the member resumes, the client threads in the member's process query the member. The
