@@ -18,7 +18,6 @@ import io.elastickv.embedded.internal.client.call.ShardCalls;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
@@ -269,8 +268,7 @@ public final class Store {
      * keeps alive work that has already started.
      */
     public CompletableFuture<CommandResult> write(Command.OnSlot command) {
-        boolean carriesData =
-                command instanceof TransactionCommand.Prepare || command instanceof TransactionCommand.Commit;
+        boolean carriesData = command.phase().carriesWrites();
         return write(command.slot(), command, carriesData ? ByteWriter.sizeOf(command) : Router.ALWAYS_ADMITTED);
     }
 

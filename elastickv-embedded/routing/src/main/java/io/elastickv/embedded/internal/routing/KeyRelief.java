@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.command.Command;
-import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.TransactionPhase;
 import io.elastickv.embedded.internal.shard.meter.MeterReading;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -110,35 +110,10 @@ final class KeyRelief {
         if (nowNanos - rateUpdatedNanos >= RATE_UPDATE_NANOS) {
             updateRate(nowNanos);
         }
-        if (command instanceof Command.Put put) {
-            return take(put.key(), nowNanos);
-        } else if (command instanceof Command.Delete delete) {
-            return take(delete.key(), nowNanos);
-        } else if (command instanceof Command.Increment increment) {
-            return take(increment.key(), nowNanos);
-        } else if (command instanceof Command.IncrementOrCreate increment) {
-            return take(increment.key(), nowNanos);
-        } else if (command instanceof Command.Expire expire) {
-            return take(expire.key(), nowNanos);
-        } else if (command instanceof Command.PutAll all) {
-            return takeAny(all.keys(), nowNanos);
-        } else if (command instanceof Command.DeleteAll all) {
-            return takeAny(all.keys(), nowNanos);
-        } else if (command instanceof Command.AtomicBatch batch) {
-            return takeAny(batch.steps().stream().map(Command.Step::key).toList(), nowNanos);
-        } else if (command instanceof TransactionCommand.CommitSlots commit
-                && commit.preparedSlots().isEmpty()) {
-            // Never delay the commit of a transaction that has prepared other slots, because the transaction holds
-            // locks until it commits.
-            return takeAny(
-                    commit.parts().stream()
-                            .flatMap(part -> part.batch().steps().stream())
-                            .map(Command.Step::key)
-                            .toList(),
-                    nowNanos);
-        }
-        // Other commands, such as the library's internal commands, are not rate-limited.
-        return true;
+        // The commands of the services are not limited. A transaction that has prepared other slots must not be
+        // delayed either, because the transaction holds locks until it commits.
+        boolean limited = !(command instanceof Command.OnSlot) || command.phase() == TransactionPhase.ONE_PHASE_COMMIT;
+        return !limited || takeAny(command.keyUse().keys(), nowNanos);
     }
 
     /**

@@ -5,8 +5,6 @@ import io.elastickv.api.ReadConsistency;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.command.TransactionCommand;
-import io.elastickv.embedded.internal.command.field.TransactionId;
 import io.elastickv.embedded.internal.command.query.KeyLockQuery;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
@@ -136,20 +134,17 @@ public final class Requests {
                     () -> write(slot, command, bytes, deadlineNanos, completion));
             return;
         }
-        TransactionId own = command instanceof TransactionCommand step ? step.id() : null;
         new BlockedRequests<>(
                         scheduler(),
                         deadlineNanos,
-                        own,
+                        command.transaction(),
                         callback -> writeOnce(slot, command, bytes, deadlineNanos, callback),
                         completion)
                 .send();
     }
 
     private static boolean usesHiddenKey(Command command) {
-        return command instanceof Command.Step step
-                ? HiddenKeys.isHidden(step.key())
-                : Footprint.of(command).keys().keySet().stream().anyMatch(key -> HiddenKeys.isHidden(key.bytes));
+        return Footprint.of(command).keys().keySet().stream().anyMatch(key -> HiddenKeys.isHidden(key.bytes));
     }
 
     /** Like {@link #write}, but the result may be {@link CommandResult.Blocked}. */
@@ -184,17 +179,10 @@ public final class Requests {
         ShardRoute owner = openTable().ofSlot(slot);
         ShardOperation.Write write =
                 new ShardOperation.Write(slot, command, scheduler().nanoTime(), deadlineNanos, completion);
-        if (bytes == Router.ALWAYS_ADMITTED && carriesParts(command)) {
+        if (bytes == Router.ALWAYS_ADMITTED && command.phase().carriesWrites()) {
             write.reservedBytes = ByteWriter.sizeOf(command);
         }
         submit(owner.client(), write, bytes);
-    }
-
-    private static boolean carriesParts(Command command) {
-        return command instanceof TransactionCommand.PrepareSlots
-                || command instanceof TransactionCommand.CommitSlots
-                || command instanceof TransactionCommand.Prepare
-                || command instanceof TransactionCommand.Commit;
     }
 
     /** Sends a query to the shard that owns {@code slot}. Must be called through {@link #whenOpen}. */

@@ -3,7 +3,6 @@ package io.elastickv.embedded.internal.routing;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.query.KeyLockQuery;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
@@ -158,12 +157,7 @@ public abstract class ShardOperation {
 
         /** Returns whether the command decides, finishes or keeps alive a transaction that has been prepared. */
         boolean endsTransaction() {
-            if (command instanceof TransactionCommand.CommitSlots commit) {
-                return !commit.preparedSlots().isEmpty();
-            }
-            return command instanceof TransactionCommand
-                    && !(command instanceof TransactionCommand.Prepare
-                            || command instanceof TransactionCommand.PrepareSlots);
+            return command.phase().followsPrepare();
         }
 
         @Override

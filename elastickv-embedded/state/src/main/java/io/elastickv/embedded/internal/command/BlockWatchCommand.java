@@ -12,6 +12,16 @@ import io.elastickv.embedded.internal.command.field.KeySelector;
 public record BlockWatchCommand(int slot, KeySelector keys) implements HistoryCommand {
 
     @Override
+    public KeyUse keyUse() {
+        return KeyUse.NONE;
+    }
+
+    @Override
+    public CommandResult applyTo(Handler handler) {
+        return handler.apply(this);
+    }
+
+    @Override
     public int type() {
         return 80;
     }

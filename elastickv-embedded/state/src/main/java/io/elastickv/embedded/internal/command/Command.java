@@ -13,15 +13,84 @@ import io.elastickv.embedded.internal.command.field.ExpiryRule;
 import io.elastickv.embedded.internal.command.field.Fields;
 import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.field.ScanPosition;
+import io.elastickv.embedded.internal.command.field.TransactionId;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A change to a shard's state, in the form that is stored in the log. Every input that could differ between replicas,
  * such as a time or a random number, is part of the command or its {@link Envelope}.
  */
-public sealed interface Command extends Encodable {
+public sealed interface Command extends Encodable
+        permits Command.Data,
+                Command.OnSlot,
+                StateChange,
+                Command.OpenSession,
+                Command.AdvanceTime,
+                Command.LimitSessions {
+
+    /** Describes how the command uses keys. Every command states this itself, so there is no default. */
+    KeyUse keyUse();
+
+    default TransactionPhase phase() {
+        return TransactionPhase.NONE;
+    }
+
+    /** Returns the transaction to which the command belongs, or null. */
+    default @Nullable TransactionId transaction() {
+        return null;
+    }
+
+    /** A command that reads or changes ordinary entries, unless a transaction has locked their keys. */
+    sealed interface Data extends Command
+            permits Put,
+                    Delete,
+                    Increment,
+                    IncrementOrCreate,
+                    Expire,
+                    PutAll,
+                    DeleteAll,
+                    AtomicBatch,
+                    Clear,
+                    ClearAround,
+                    EvictExpired,
+                    DeleteUnchanged,
+                    RangeCommand.Delete {
+
+        /** Applies each kind of command. */
+        interface Handler {
+            CommandResult apply(Put command);
+
+            CommandResult apply(Delete command);
+
+            CommandResult apply(Increment command);
+
+            CommandResult apply(IncrementOrCreate command);
+
+            CommandResult apply(Expire command);
+
+            CommandResult apply(PutAll command);
+
+            CommandResult apply(DeleteAll command);
+
+            CommandResult apply(AtomicBatch command);
+
+            CommandResult apply(Clear command);
+
+            CommandResult apply(ClearAround command);
+
+            CommandResult apply(EvictExpired command);
+
+            CommandResult apply(DeleteUnchanged command);
+
+            CommandResult apply(RangeCommand.Delete command);
+        }
+
+        CommandResult applyTo(Handler handler);
+    }
 
     /**
      * Writes a key. The result is {@link CommandResult.Written}.
@@ -31,11 +100,27 @@ public sealed interface Command extends Encodable {
      * @param returnPrevious whether the result includes the previous value, even if the write is not applied
      */
     record Put(byte[] key, byte[] value, Precondition condition, ExpiryChange expiry, boolean returnPrevious)
-            implements Command, Step {
+            implements Data, Step {
 
         public Put {
             CommandLimits.checkKey(key);
             CommandLimits.checkValue(value);
+        }
+
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofStep(this);
+        }
+
+        @Override
+        public boolean addsData() {
+            // The condition ensures that such a put replaces a value that is at least as long.
+            return !(condition instanceof Precondition.ValueIs old && value.length <= old.value().length);
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
         }
 
         @Override
@@ -65,10 +150,25 @@ public sealed interface Command extends Encodable {
      * @param condition the condition under which the delete takes effect
      * @param returnPrevious whether the result includes the previous value
      */
-    record Delete(byte[] key, Precondition condition, boolean returnPrevious) implements Command, Step {
+    record Delete(byte[] key, Precondition condition, boolean returnPrevious) implements Data, Step {
 
         public Delete {
             CommandLimits.checkKey(key);
+        }
+
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofStep(this);
+        }
+
+        @Override
+        public boolean addsData() {
+            return false;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
         }
 
         @Override
@@ -95,10 +195,20 @@ public sealed interface Command extends Encodable {
      *
      * @param delta the amount to add
      */
-    record Increment(byte[] key, long delta) implements Command {
+    record Increment(byte[] key, long delta) implements Data {
 
         public Increment {
             CommandLimits.checkKey(key);
+        }
+
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofStep(new IncrementOrCreate(key, delta, ExpiryChange.NEVER));
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
         }
 
         @Override
@@ -129,10 +239,25 @@ public sealed interface Command extends Encodable {
      * @param delta the amount to add
      * @param expiryOfNew the expiry of a key that did not exist; with a time in the past, the key stays absent
      */
-    record IncrementOrCreate(byte[] key, long delta, ExpiryChange expiryOfNew) implements Command, Step {
+    record IncrementOrCreate(byte[] key, long delta, ExpiryChange expiryOfNew) implements Data, Step {
 
         public IncrementOrCreate {
             CommandLimits.checkKey(key);
+        }
+
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofStep(this);
+        }
+
+        @Override
+        public boolean addsData() {
+            return true;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
         }
 
         @Override
@@ -160,10 +285,25 @@ public sealed interface Command extends Encodable {
      * @param expiry the new expiry; a time in the past deletes the key
      * @param rule the condition under which the change takes effect
      */
-    record Expire(byte[] key, ExpiryChange expiry, ExpiryRule rule) implements Command, Step {
+    record Expire(byte[] key, ExpiryChange expiry, ExpiryRule rule) implements Data, Step {
 
         public Expire {
             CommandLimits.checkKey(key);
+        }
+
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofStep(this);
+        }
+
+        @Override
+        public boolean addsData() {
+            return false;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
         }
 
         @Override
@@ -190,7 +330,7 @@ public sealed interface Command extends Encodable {
      * @param keys the keys; if a key occurs twice, the later value wins
      * @param values one value for each key
      */
-    record PutAll(List<byte[]> keys, List<byte[]> values) implements Command {
+    record PutAll(List<byte[]> keys, List<byte[]> values) implements Data {
 
         /** Validates the number and the lengths of the keys and values. */
         public PutAll {
@@ -200,6 +340,19 @@ public sealed interface Command extends Encodable {
             }
             keys.forEach(CommandLimits::checkKey);
             values.forEach(CommandLimits::checkValue);
+        }
+
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofSteps(IntStream.range(0, keys.size())
+                    .<Step>mapToObj(
+                            i -> new Put(keys.get(i), values.get(i), Precondition.ALWAYS, ExpiryChange.NEVER, false))
+                    .toList());
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
         }
 
         @Override
@@ -229,10 +382,20 @@ public sealed interface Command extends Encodable {
     }
 
     /** Atomically deletes keys of one slot. The result is a {@link CommandResult.Count} of the keys that existed. */
-    record DeleteAll(List<byte[]> keys) implements Command {
+    record DeleteAll(List<byte[]> keys) implements Data {
 
         public DeleteAll {
             keys.forEach(CommandLimits::checkKey);
+        }
+
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofDeletes(keys);
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
         }
 
         @Override
@@ -253,7 +416,17 @@ public sealed interface Command extends Encodable {
      * @param requirements the conditions that are checked before the first step
      * @param steps the steps, in execution order
      */
-    record AtomicBatch(List<Requirement> requirements, List<Step> steps) implements Command {
+    record AtomicBatch(List<Requirement> requirements, List<Step> steps) implements Data {
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofBatch(this);
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
         @Override
         public int type() {
             return 7;
@@ -280,7 +453,7 @@ public sealed interface Command extends Encodable {
     }
 
     /** A command that applies to a shard as a whole. */
-    sealed interface OnShard extends Command permits OwnershipCommand, LossMarker {}
+    sealed interface OnShard extends StateChange permits OwnershipCommand, LossMarker {}
 
     /** A command that names its slot explicitly, such as the commands of watches, locks and transactions. */
     sealed interface OnSlot extends Command
@@ -292,10 +465,25 @@ public sealed interface Command extends Encodable {
                     RangeCommand,
                     HiddenCommand {
         int slot();
+
+        /** Returns all slots that the shard must own to apply the command. */
+        default List<Integer> slots() {
+            return List.of(slot());
+        }
     }
 
     /** Deletes every key of the shard. The result is {@link CommandResult.Done}. */
-    record Clear() implements Command {
+    record Clear() implements Data {
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofWholeShard(KeyUse.Lookups::functionResults);
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
         @Override
         public int type() {
             return 8;
@@ -308,6 +496,11 @@ public sealed interface Command extends Encodable {
      * @param owner the name of the node that opens the session, for diagnostics
      */
     record OpenSession(String owner) implements Command {
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.NONE;
+        }
+
         @Override
         public int type() {
             return 9;
@@ -341,6 +534,11 @@ public sealed interface Command extends Encodable {
      */
     record AdvanceTime(long millis) implements Command {
         @Override
+        public KeyUse keyUse() {
+            return KeyUse.NONE;
+        }
+
+        @Override
         public int type() {
             return 10;
         }
@@ -357,10 +555,20 @@ public sealed interface Command extends Encodable {
      *
      * @param keys the candidates for deletion
      */
-    record EvictExpired(List<byte[]> keys) implements Command {
+    record EvictExpired(List<byte[]> keys) implements Data {
 
         public EvictExpired {
             keys.forEach(CommandLimits::checkKey);
+        }
+
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofLookups(lookups -> lookups.expiredKeys(keys));
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
         }
 
         @Override
@@ -390,6 +598,11 @@ public sealed interface Command extends Encodable {
                     || maxHeapBytes < 0) {
                 throw new IllegalArgumentException("a session limit is out of range");
             }
+        }
+
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.NONE;
         }
 
         @Override
@@ -424,12 +637,22 @@ public sealed interface Command extends Encodable {
      *
      * @param slot one of the slots to clear
      */
-    record ClearAround(int slot) implements Command {
+    record ClearAround(int slot) implements Data {
 
         public ClearAround {
             if (slot < 0 || slot >= ScanPosition.SLOTS) {
                 throw new IllegalArgumentException("invalid slot " + slot);
             }
+        }
+
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofWholeShard(KeyUse.Lookups::functionResults);
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
         }
 
         @Override
@@ -448,6 +671,9 @@ public sealed interface Command extends Encodable {
 
         /** Returns the key that the step operates on. */
         byte[] key();
+
+        /** Returns whether the step can make the stored data grow, so that a full node may have to refuse it. */
+        boolean addsData();
 
         /** Reads a step's type code and fields. */
         static Step read(ByteReader in) {
@@ -469,6 +695,11 @@ public sealed interface Command extends Encodable {
 
         public Get {
             CommandLimits.checkKey(key);
+        }
+
+        @Override
+        public boolean addsData() {
+            return false;
         }
 
         @Override

@@ -28,6 +28,27 @@ public sealed interface CoordinationCommand extends Command.OnSlot
     /** The maximum length of the value with which a candidate campaigns in an election. */
     int MAX_VALUE_BYTES = 4096;
 
+    /** Applies each kind of command. */
+    interface Handler {
+        CommandResult apply(LeaseCommand command);
+
+        CommandResult apply(Acquire command);
+
+        CommandResult apply(Release command);
+
+        CommandResult apply(Renew command);
+
+        CommandResult apply(EndSession command);
+
+        CommandResult apply(ForceRelease command);
+
+        CommandResult apply(PutEphemeral command);
+
+        CommandResult apply(Settle command);
+    }
+
+    CommandResult applyTo(Handler handler);
+
     /**
      * Adds a request (a ticket) to the queue of a lock. Also creates or renews the session's lease in the lock's slot.
      * The result is {@link CoordinationResult.Leased}.
@@ -38,6 +59,16 @@ public sealed interface CoordinationCommand extends Command.OnSlot
      */
     record Acquire(int slot, long session, Ticket ticket, byte[] name, boolean waits, byte[] value)
             implements CoordinationCommand {
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.NONE;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
         @Override
         public int type() {
             return 64;
@@ -52,6 +83,16 @@ public sealed interface CoordinationCommand extends Command.OnSlot
 
     /** Removes a ticket of a session, if the ticket exists. The result is {@link CommandResult.Done}. */
     record Release(int slot, long session, long ticket) implements CoordinationCommand {
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofLookups(lookups -> lookups.entryOfTicket(session, slot, ticket));
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
         @Override
         public int type() {
             return 65;
@@ -70,6 +111,16 @@ public sealed interface CoordinationCommand extends Command.OnSlot
      * @param tickets the IDs of the tickets that the session relies on, each with its slot
      */
     record Renew(int slot, long session, List<SlotNumber> tickets) implements CoordinationCommand {
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofLookups(lookups -> lookups.entriesOfSession(session, tickets));
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
         @Override
         public int type() {
             return 66;
@@ -93,6 +144,16 @@ public sealed interface CoordinationCommand extends Command.OnSlot
         public static final long ANY_VERSION = 0;
 
         @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofLookups(lookups -> lookups.entriesOfSession(session, records));
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
+        @Override
         public int type() {
             return 67;
         }
@@ -107,6 +168,16 @@ public sealed interface CoordinationCommand extends Command.OnSlot
      * Takes a lock away from all its holders. The result is a {@link CommandResult.Count} with the number of holders.
      */
     record ForceRelease(int slot, byte[] name) implements CoordinationCommand {
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.NONE;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
         @Override
         public int type() {
             return 68;
@@ -138,6 +209,16 @@ public sealed interface CoordinationCommand extends Command.OnSlot
         }
 
         @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofStep(put());
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
+        @Override
         public int type() {
             return 69;
         }
@@ -159,6 +240,16 @@ public sealed interface CoordinationCommand extends Command.OnSlot
      * </ul>
      */
     record Settle(int slot) implements CoordinationCommand {
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofLookups(KeyUse.Lookups::orphanedEntries);
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
         @Override
         public int type() {
             return 70;

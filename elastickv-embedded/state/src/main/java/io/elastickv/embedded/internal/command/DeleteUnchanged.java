@@ -10,12 +10,23 @@ import java.util.List;
  * {@code slot}, and keys of other shards are skipped. The result is a {@link CommandResult.Count} of the deleted keys.
  * Requires cluster version 4.
  */
-public record DeleteUnchanged(int slot, List<byte[]> keys, List<Long> versions) implements Command.OnSlot {
+public record DeleteUnchanged(int slot, List<byte[]> keys, List<Long> versions)
+        implements Command.OnSlot, Command.Data {
 
     public DeleteUnchanged {
         if (keys.size() != versions.size()) {
             throw new IllegalArgumentException(keys.size() + " keys have " + versions.size() + " versions");
         }
+    }
+
+    @Override
+    public KeyUse keyUse() {
+        return KeyUse.ofDeletes(keys);
+    }
+
+    @Override
+    public CommandResult applyTo(Handler handler) {
+        return handler.apply(this);
     }
 
     @Override

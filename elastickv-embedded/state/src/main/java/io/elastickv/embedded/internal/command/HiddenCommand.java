@@ -7,6 +7,15 @@ import io.elastickv.embedded.internal.command.field.Fields;
 /** A command that removes many entries because of hidden entries (ADR 0029). Requires cluster version 3. */
 public sealed interface HiddenCommand extends Command.OnSlot {
 
+    /** Applies each kind of command. */
+    interface Handler {
+        CommandResult apply(ClearSpace command);
+
+        CommandResult apply(DropPages command);
+    }
+
+    CommandResult applyTo(Handler handler);
+
     /**
      * Deletes the keys of one space in consecutive slots, starting with {@code slot}. The shard stops after a bounded
      * amount of work or at its last slot. The result is {@link CommandResult.Cleared} with the slots that were cleared.
@@ -16,6 +25,16 @@ public sealed interface HiddenCommand extends Command.OnSlot {
     record ClearSpace(int slot, byte space) implements HiddenCommand {
         public ClearSpace {
             Fields.checkSpace(space);
+        }
+
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofWholeShard(lookups -> lookups.clearedSpace(this));
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
         }
 
         @Override
@@ -38,6 +57,16 @@ public sealed interface HiddenCommand extends Command.OnSlot {
      * version. The result is a {@link CommandResult.Count} of the deleted entries.
      */
     record DropPages(int slot, long collectionId, long ownerVersion) implements HiddenCommand {
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofPages(this);
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
         @Override
         public int type() {
             return 91;

@@ -30,6 +30,16 @@ public record LeaseCommand(int slot, byte[] name, Action action, Ticket ticket) 
     }
 
     @Override
+    public KeyUse keyUse() {
+        return KeyUse.NONE;
+    }
+
+    @Override
+    public CommandResult applyTo(Handler handler) {
+        return handler.apply(this);
+    }
+
+    @Override
     public int type() {
         return 45;
     }

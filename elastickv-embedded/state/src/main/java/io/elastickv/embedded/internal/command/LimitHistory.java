@@ -31,6 +31,16 @@ public record LimitHistory(int slot, String node, List<String> replicas, long ma
     public static final long UNLIMITED = Long.MAX_VALUE;
 
     @Override
+    public KeyUse keyUse() {
+        return KeyUse.NONE;
+    }
+
+    @Override
+    public CommandResult applyTo(Handler handler) {
+        return handler.apply(this);
+    }
+
+    @Override
     public int type() {
         return 49;
     }

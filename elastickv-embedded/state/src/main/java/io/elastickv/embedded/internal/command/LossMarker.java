@@ -15,6 +15,16 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
  */
 public record LossMarker(long millis) implements Command.OnShard {
     @Override
+    public KeyUse keyUse() {
+        return KeyUse.NONE;
+    }
+
+    @Override
+    public CommandResult applyTo(Handler handler) {
+        return handler.apply(this);
+    }
+
+    @Override
     public int type() {
         return 47;
     }

@@ -52,6 +52,16 @@ public sealed interface OwnershipCommand extends Command.OnShard {
         }
 
         @Override
+        public KeyUse keyUse() {
+            return KeyUse.NONE;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
+        @Override
         public int type() {
             return 12;
         }
@@ -103,6 +113,16 @@ public sealed interface OwnershipCommand extends Command.OnShard {
         }
 
         @Override
+        public KeyUse keyUse() {
+            return KeyUse.NONE;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
+        @Override
         public int type() {
             return 13;
         }
@@ -144,6 +164,16 @@ public sealed interface OwnershipCommand extends Command.OnShard {
         }
 
         @Override
+        public KeyUse keyUse() {
+            return KeyUse.NONE;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
+        @Override
         public int type() {
             return 14;
         }
@@ -182,6 +212,16 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * @param slots the slots, with this part of the data
      */
     record AbsorbPart(long attempt, int number, boolean isLast, AbsorbSlots slots) implements OwnershipCommand {
+
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.NONE;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
 
         @Override
         public int type() {
@@ -269,6 +309,16 @@ public sealed interface OwnershipCommand extends Command.OnShard {
         }
 
         @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofLookups(lookups -> lookups.copiedEntries(this));
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
+        @Override
         public int type() {
             return 52;
         }
@@ -298,6 +348,16 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      */
     record DiscardCopy(CopyId id) implements OwnershipCommand {
         @Override
+        public KeyUse keyUse() {
+            return KeyUse.NONE;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
+        @Override
         public int type() {
             return 53;
         }
@@ -320,6 +380,16 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      */
     record DropSlots(long epoch) implements OwnershipCommand {
         @Override
+        public KeyUse keyUse() {
+            return KeyUse.NONE;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
+        @Override
         public int type() {
             return 15;
         }
@@ -341,6 +411,16 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * @param epoch the shard's epoch after the command
      */
     record RaiseEpoch(long expectedEpoch, long epoch) implements OwnershipCommand {
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.NONE;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
         @Override
         public int type() {
             return 16;

@@ -116,6 +116,11 @@ public record Patch(
     }
 
     @Override
+    public boolean addsData() {
+        return true;
+    }
+
+    @Override
     public int type() {
         return TYPE;
     }

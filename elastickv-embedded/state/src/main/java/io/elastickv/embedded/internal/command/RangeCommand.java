@@ -15,7 +15,17 @@ public sealed interface RangeCommand extends Command.OnSlot {
      * Atomically deletes the keys of a range. The result is a {@link CommandResult.Count} of the deleted keys that had
      * not expired, or {@link CommandResult.Blocked} if a transaction has locked a key in the range.
      */
-    record Delete(int slot, KeyBounds keys) implements RangeCommand {
+    record Delete(int slot, KeyBounds keys) implements RangeCommand, Data {
+
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofRange(this);
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
 
         @Override
         public int type() {
@@ -27,8 +37,8 @@ public sealed interface RangeCommand extends Command.OnSlot {
             out.putVarint(slot).put(keys);
         }
 
-        static Delete read(ByteReader in) {
-            return new Delete(Fields.slot(in), KeyBounds.read(in));
+        static RangeCommand.Delete read(ByteReader in) {
+            return new RangeCommand.Delete(Fields.slot(in), KeyBounds.read(in));
         }
     }
 }

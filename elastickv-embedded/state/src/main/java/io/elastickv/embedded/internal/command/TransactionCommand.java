@@ -20,6 +20,37 @@ public sealed interface TransactionCommand extends Command.OnSlot {
     @Nullable
     TransactionId id();
 
+    @Override
+    default @Nullable TransactionId transaction() {
+        return id();
+    }
+
+    @Override
+    TransactionPhase phase();
+
+    /** Applies each kind of command. */
+    interface Handler {
+        CommandResult apply(Prepare command);
+
+        CommandResult apply(Commit command);
+
+        CommandResult apply(Resolve command);
+
+        CommandResult apply(Finish command);
+
+        CommandResult apply(Forget command);
+
+        CommandResult apply(PrepareSlots command);
+
+        CommandResult apply(CommitSlots command);
+
+        CommandResult apply(FinishSlots command);
+
+        CommandResult apply(Heartbeat command);
+    }
+
+    CommandResult applyTo(Handler handler);
+
     /** The requirements and steps of a transaction in one slot. */
     record Part(int slot, Command.AtomicBatch batch) implements Writable {
         @Override
@@ -33,20 +64,26 @@ public sealed interface TransactionCommand extends Command.OnSlot {
     }
 
     /**
-     * A command for several slots of one shard, which is routed by its first slot. If the shard owns the first slot but
-     * not all the others, nothing is changed and the result is {@link TransactionResult.Regroup}.
-     */
-    sealed interface OnSlots extends TransactionCommand {
-        /** Returns the slots, of which there is at least one. */
-        List<Integer> slots();
-    }
-
-    /**
      * Prepares one slot's part of a transaction. The part is a batch of conditions and steps. The shard checks the
      * conditions, locks the batch's keys, and stores the steps without applying them. The result is a
      * {@link CommandResult.BatchDone} that contains no results for the individual steps.
      */
     record Prepare(TransactionId id, int slot, Command.AtomicBatch batch) implements TransactionCommand {
+
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofLegacyTransaction(id, batch);
+        }
+
+        @Override
+        public TransactionPhase phase() {
+            return TransactionPhase.PREPARE;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
 
         @Override
         public int type() {
@@ -85,6 +122,21 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         }
 
         @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofLegacyTransaction(id, batch);
+        }
+
+        @Override
+        public TransactionPhase phase() {
+            return TransactionPhase.COMMIT;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
+        @Override
         public int type() {
             return 41;
         }
@@ -110,6 +162,21 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         }
 
         @Override
+        public KeyUse keyUse() {
+            return KeyUse.NONE;
+        }
+
+        @Override
+        public TransactionPhase phase() {
+            return TransactionPhase.RESOLVE;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
+        @Override
         public int type() {
             return 42;
         }
@@ -125,6 +192,21 @@ public sealed interface TransactionCommand extends Command.OnSlot {
      * a repeated command.
      */
     record Finish(TransactionId id, int slot, boolean commit) implements TransactionCommand {
+
+        @Override
+        public KeyUse keyUse() {
+            return commit ? KeyUse.ofLookups(lookups -> lookups.preparedWrites(id, List.of(slot))) : KeyUse.NONE;
+        }
+
+        @Override
+        public TransactionPhase phase() {
+            return TransactionPhase.FOLLOW_UP;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
 
         @Override
         public int type() {
@@ -148,6 +230,21 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         }
 
         @Override
+        public KeyUse keyUse() {
+            return KeyUse.NONE;
+        }
+
+        @Override
+        public TransactionPhase phase() {
+            return TransactionPhase.FOLLOW_UP;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
+        @Override
         public int type() {
             return 44;
         }
@@ -165,7 +262,7 @@ public sealed interface TransactionCommand extends Command.OnSlot {
      * <p>If another transaction has locked one of the keys, the result is {@link CommandResult.Blocked}. Otherwise the
      * result is a {@link CommandResult.BatchDone} without results for the steps.
      */
-    record PrepareSlots(TransactionId id, List<Part> parts) implements OnSlots {
+    record PrepareSlots(TransactionId id, List<Part> parts) implements TransactionCommand {
         public PrepareSlots {
             checkNotEmpty(parts);
         }
@@ -178,6 +275,21 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         @Override
         public List<Integer> slots() {
             return parts.stream().map(Part::slot).toList();
+        }
+
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofTransaction(id, parts);
+        }
+
+        @Override
+        public TransactionPhase phase() {
+            return TransactionPhase.PREPARE;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
         }
 
         @Override
@@ -206,7 +318,7 @@ public sealed interface TransactionCommand extends Command.OnSlot {
      *     no record of the commit.
      * @param parts the parts that were not prepared, beginning with the part of the primary slot
      */
-    record CommitSlots(TransactionId id, List<Integer> preparedSlots, List<Part> parts) implements OnSlots {
+    record CommitSlots(TransactionId id, List<Integer> preparedSlots, List<Part> parts) implements TransactionCommand {
         public CommitSlots {
             if (parts.isEmpty() || parts.get(0).slot() != id.primarySlot()) {
                 throw new IllegalArgumentException("a commit must begin with the part of its primary slot");
@@ -224,6 +336,21 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         }
 
         @Override
+        public KeyUse keyUse() {
+            return KeyUse.ofTransaction(id, parts);
+        }
+
+        @Override
+        public TransactionPhase phase() {
+            return preparedSlots.isEmpty() ? TransactionPhase.ONE_PHASE_COMMIT : TransactionPhase.COMMIT;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
+        }
+
+        @Override
         public int type() {
             return 55;
         }
@@ -235,7 +362,7 @@ public sealed interface TransactionCommand extends Command.OnSlot {
     }
 
     /** Like {@link Finish}, but for several slots. */
-    record FinishSlots(TransactionId id, List<Integer> slots, boolean commit) implements OnSlots {
+    record FinishSlots(TransactionId id, List<Integer> slots, boolean commit) implements TransactionCommand {
         public FinishSlots {
             checkNotEmpty(slots);
         }
@@ -243,6 +370,21 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         @Override
         public int slot() {
             return slots.get(0);
+        }
+
+        @Override
+        public KeyUse keyUse() {
+            return commit ? KeyUse.ofLookups(lookups -> lookups.preparedWrites(id, slots)) : KeyUse.NONE;
+        }
+
+        @Override
+        public TransactionPhase phase() {
+            return TransactionPhase.FOLLOW_UP;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
         }
 
         @Override
@@ -269,6 +411,21 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         @Override
         public @Nullable TransactionId id() {
             return null;
+        }
+
+        @Override
+        public KeyUse keyUse() {
+            return KeyUse.NONE;
+        }
+
+        @Override
+        public TransactionPhase phase() {
+            return TransactionPhase.FOLLOW_UP;
+        }
+
+        @Override
+        public CommandResult applyTo(Handler handler) {
+            return handler.apply(this);
         }
 
         @Override

@@ -2,11 +2,9 @@ package io.elastickv.embedded.internal.servicestate;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.command.Command;
-import io.elastickv.embedded.internal.command.CoordinationCommand;
-import io.elastickv.embedded.internal.command.DeleteUnchanged;
 import io.elastickv.embedded.internal.command.HiddenCommand;
+import io.elastickv.embedded.internal.command.KeyUse;
 import io.elastickv.embedded.internal.command.RangeCommand;
-import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.field.TransactionId;
 import io.elastickv.embedded.internal.common.KeyInterval;
@@ -89,45 +87,24 @@ public record Footprint(
      * holds a conflicting lock on these keys and ranges.
      */
     public static Footprint of(Command command) {
-        if (command instanceof Command.Step step) {
-            return ofKeys(null, List.of(step.key()), true);
-        } else if (command instanceof Command.Increment increment) {
-            return ofKeys(null, List.of(increment.key()), true);
-        } else if (command instanceof Command.PutAll all) {
-            return ofKeys(null, all.keys(), true);
-        } else if (command instanceof Command.DeleteAll all) {
-            return ofKeys(null, all.keys(), true);
-        } else if (command instanceof DeleteUnchanged all) {
-            return ofKeys(null, all.keys(), true);
-        } else if (command instanceof Command.AtomicBatch batch) {
-            return ofBatches(null, List.of(batch), true);
-        } else if (command instanceof CoordinationCommand.PutEphemeral ephemeral) {
-            return of(ephemeral.put());
-        } else if (command instanceof RangeCommand.Delete range) {
+        KeyUse use = command.keyUse();
+        TransactionId owner = use.owner();
+        RangeCommand.Delete range = use.range();
+        HiddenCommand.DropPages drop = use.pages();
+        if (owner != null && use.legacy()) {
+            return ofLegacyRequest(owner, use.batches().get(0));
+        } else if (!use.batches().isEmpty()) {
+            return ofBatches(owner, use.batches(), owner == null);
+        } else if (range != null) {
             return ofRange(null, range.slot(), KeyRanges.accessible(range.keys()), true);
-        } else if (command instanceof HiddenCommand.DropPages drop) {
+        } else if (drop != null) {
             return new Footprint(
                     null,
                     Map.of(new ByteKey(HiddenRemoval.ownerOf(drop)), Access.EXCLUSIVE),
                     List.of(new Range(drop.slot(), HiddenRemoval.pagesOf(drop), Access.EXCLUSIVE)),
                     false);
-        } else if (command instanceof HiddenCommand.ClearSpace) {
-            return WHOLE_SHARD;
-        } else if (command instanceof TransactionCommand.PrepareSlots prepare) {
-            return ofParts(prepare.id(), prepare.parts());
-        } else if (command instanceof TransactionCommand.CommitSlots commit) {
-            return ofParts(commit.id(), commit.parts());
-        } else if (command instanceof TransactionCommand.Prepare prepare) {
-            return ofLegacyRequest(prepare.id(), prepare.batch());
-        } else if (command instanceof TransactionCommand.Commit commit) {
-            return ofLegacyRequest(commit.id(), commit.batch());
         }
-        return command instanceof Command.Clear || command instanceof Command.ClearAround ? WHOLE_SHARD : NONE;
-    }
-
-    private static Footprint ofParts(TransactionId owner, List<TransactionCommand.Part> parts) {
-        return ofBatches(
-                owner, parts.stream().map(TransactionCommand.Part::batch).toList(), false);
+        return use.wholeShard() ? WHOLE_SHARD : NONE;
     }
 
     /**

@@ -34,9 +34,17 @@ public final class HiddenRemoval {
 
     /** Applies a command for a slot that the shard owns. No transaction may hold a conflicting lock. */
     public CommandResult execute(HiddenCommand command) {
-        return command instanceof HiddenCommand.ClearSpace clear
-                ? clear(clear.slot(), clear.space())
-                : drop((HiddenCommand.DropPages) command);
+        return command.applyTo(new HiddenCommand.Handler() {
+            @Override
+            public CommandResult apply(HiddenCommand.ClearSpace clear) {
+                return clear(clear.slot(), clear.space());
+            }
+
+            @Override
+            public CommandResult apply(HiddenCommand.DropPages drop) {
+                return drop(drop);
+            }
+        });
     }
 
     /** Returns the key of the owner record that a command deletes. */

@@ -68,67 +68,92 @@ final class CommandExecutor {
      * @param version the version to assign to the values that the command writes
      * @param now the log time
      */
-    CommandResult execute(long version, long now, Command command) {
-        long index = version;
-        if (command instanceof Put put) {
-            return onSlot(put.key(), slot -> put(index, now, slot, put));
-        }
-        if (command instanceof Delete delete) {
-            return onSlot(delete.key(), slot -> delete(now, slot, delete));
-        }
-        if (command instanceof Increment increment) {
-            return onSlot(
-                    increment.key(),
-                    slot -> increment(index, now, slot, increment.key(), increment.delta(), ExpiryChange.NEVER));
-        }
-        if (command instanceof IncrementOrCreate increment) {
-            return onSlot(increment.key(), slot -> increment(index, now, slot, increment));
-        }
-        if (command instanceof Expire expire) {
-            return onSlot(expire.key(), slot -> expire(now, slot, expire) ? EXPIRY_CHANGED : EXPIRY_UNCHANGED);
-        }
-        if (command instanceof Command.PutAll putAll) {
-            return onSlotOfAll(putAll.keys(), slot -> {
-                for (int i = 0; i < putAll.keys().size(); i++) {
-                    system.put(slot, putAll.keys().get(i), putAll.values().get(i), index, 0);
-                }
-                return new Count(putAll.keys().size());
-            });
-        }
-        if (command instanceof Command.DeleteAll deleteAll) {
-            return onSlotOfAll(deleteAll.keys(), slot -> {
-                long existed = 0;
-                for (byte[] key : deleteAll.keys()) {
-                    existed += existed(system.remove(slot, key), now) ? 1 : 0;
-                }
-                return new Count(existed);
-            });
-        }
-        if (command instanceof AtomicBatch batch) {
-            return onSlotOfAll(keysOf(batch), slot -> batch(index, now, slot, batch));
-        }
-        if (command instanceof RangeCommand.Delete range) {
-            meter.wrote(range.slot());
-            return new Count(system.removeRange(range.slot(), KeyRanges.accessible(range.keys())));
-        }
-        if (command instanceof DeleteUnchanged all) {
-            return deleteUnchanged(now, all);
-        }
-        if (command instanceof Command.EvictExpired evict) {
-            return evict(now, evict.keys());
-        }
-        if (command instanceof Command.Clear) {
-            system.clear();
-            return DONE;
-        }
-        if (command instanceof Command.ClearAround clear) {
-            if (!owned.contains(clear.slot())) {
-                return wrongShard;
+    CommandResult execute(long version, long now, Command.Data command) {
+        return command.applyTo(new Command.Data.Handler() {
+            @Override
+            public CommandResult apply(Put put) {
+                return onSlot(put.key(), slot -> put(version, now, slot, put));
             }
-            system.clear();
-            return new CommandResult.Cleared(owned.startOfRun(clear.slot()), owned.endOfRun(clear.slot()));
-        }
-        throw new IllegalStateException("not a data command: " + command.getClass());
+
+            @Override
+            public CommandResult apply(Delete delete) {
+                return onSlot(delete.key(), slot -> delete(now, slot, delete));
+            }
+
+            @Override
+            public CommandResult apply(Increment increment) {
+                return onSlot(
+                        increment.key(),
+                        slot -> increment(version, now, slot, increment.key(), increment.delta(), ExpiryChange.NEVER));
+            }
+
+            @Override
+            public CommandResult apply(IncrementOrCreate increment) {
+                return onSlot(increment.key(), slot -> increment(version, now, slot, increment));
+            }
+
+            @Override
+            public CommandResult apply(Expire expire) {
+                return onSlot(expire.key(), slot -> expire(now, slot, expire) ? EXPIRY_CHANGED : EXPIRY_UNCHANGED);
+            }
+
+            @Override
+            public CommandResult apply(Command.PutAll all) {
+                return onSlotOfAll(all.keys(), slot -> {
+                    for (int i = 0; i < all.keys().size(); i++) {
+                        system.put(slot, all.keys().get(i), all.values().get(i), version, 0);
+                    }
+                    return new Count(all.keys().size());
+                });
+            }
+
+            @Override
+            public CommandResult apply(Command.DeleteAll all) {
+                return onSlotOfAll(all.keys(), slot -> {
+                    long existed = 0;
+                    for (byte[] key : all.keys()) {
+                        existed += existed(system.remove(slot, key), now) ? 1 : 0;
+                    }
+                    return new Count(existed);
+                });
+            }
+
+            @Override
+            public CommandResult apply(AtomicBatch batch) {
+                return onSlotOfAll(keysOf(batch), slot -> batch(version, now, slot, batch));
+            }
+
+            @Override
+            public CommandResult apply(RangeCommand.Delete range) {
+                meter.wrote(range.slot());
+                return new Count(system.removeRange(range.slot(), KeyRanges.accessible(range.keys())));
+            }
+
+            @Override
+            public CommandResult apply(DeleteUnchanged all) {
+                return deleteUnchanged(now, all);
+            }
+
+            @Override
+            public CommandResult apply(Command.EvictExpired evict) {
+                return evict(now, evict.keys());
+            }
+
+            @Override
+            public CommandResult apply(Command.Clear clear) {
+                system.clear();
+                return DONE;
+            }
+
+            @Override
+            public CommandResult apply(Command.ClearAround clear) {
+                if (!owned.contains(clear.slot())) {
+                    return wrongShard;
+                }
+                system.clear();
+                return new CommandResult.Cleared(owned.startOfRun(clear.slot()), owned.endOfRun(clear.slot()));
+            }
+        });
     }
 
     private interface SlotAction {

@@ -3,12 +3,13 @@ package io.elastickv.embedded.internal.shard;
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.collection.EvictionMarks;
 import io.elastickv.embedded.internal.command.Command;
-import io.elastickv.embedded.internal.command.CoordinationCommand;
 import io.elastickv.embedded.internal.command.HiddenCommand;
+import io.elastickv.embedded.internal.command.KeyUse;
 import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
-import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.field.Precondition;
+import io.elastickv.embedded.internal.command.field.SlotNumber;
+import io.elastickv.embedded.internal.command.field.TransactionId;
 import io.elastickv.embedded.internal.command.query.KeyWaitQuery;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.RangeQuery;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * any thread may run the reads. The state of locks, watches and transactions is left out, because every store keeps
  * that state in memory.
  */
-final class ExpectedReads {
+final class ExpectedReads implements KeyUse.Lookups {
     private static final int KEYS_PER_READ = 64;
     private static final byte[] MARKS = ReservedKeys.systemPrefix(HiddenKeys.MARK);
 
@@ -54,35 +55,18 @@ final class ExpectedReads {
     }
 
     void add(Command command) {
-        if (command instanceof Command.Step step) {
-            addStep(step);
-        } else if (command instanceof Command.AtomicBatch batch) {
+        KeyUse use = command.keyUse();
+        for (Command.AtomicBatch batch : use.batches()) {
             batch.requirements().forEach(this::addRequirement);
             batch.steps().forEach(this::addStep);
-        } else if (command instanceof Command.Increment increment) {
-            addWrite(increment.key(), true);
-        } else if (command instanceof Command.EvictExpired evict) {
-            evict.keys().forEach(key -> addWrite(key, false));
-        } else if (command instanceof TransactionCommand step) {
-            addTransaction(step);
-        } else if (command instanceof CoordinationCommand lease) {
-            state.system.leases.ordinaryKeysOf(lease).forEach(key -> addWrite(key, false));
-        } else if (command instanceof OwnershipCommand.CopyPart part) {
-            addCopy(part);
-        } else if (command instanceof HiddenCommand.ClearSpace clear) {
-            addForSlot(clear.slot(), () -> new HiddenRemoval(state.system, store).prefetch(clear, disk));
-        } else if (command instanceof Command.Clear || command instanceof Command.ClearAround) {
-            reads.add(() -> state.system
-                    .entries
-                    .keys(ReservedKeys.FUNCTION_RESULTS)
-                    .forEach(key -> store.get(KeySlot.of(key), key)));
-        } else {
+        }
+        use.lookups().accept(this);
+        if (use.range() != null || use.pages() != null) {
             Footprint footprint = Footprint.of(command);
-            footprint.keys().keySet().forEach(key -> addWrite(key.bytes, false));
-            footprint
-                    .ranges()
-                    .forEach(range ->
-                            addForSlot(range.slot(), state.system.readsOfRemoval(range.slot(), range.keys(), disk)));
+            addWrites(footprint.keys().keySet().stream().map(key -> key.bytes).toList());
+            for (Footprint.Range range : footprint.ranges()) {
+                addForSlot(range.slot(), state.system.readsOfRemoval(range.slot(), range.keys(), disk));
+            }
         }
     }
 
@@ -118,20 +102,46 @@ final class ExpectedReads {
         return bytes;
     }
 
-    private void addTransaction(TransactionCommand command) {
-        if (command instanceof TransactionCommand.PrepareSlots prepare) {
-            prepare.parts().forEach(part -> add(part.batch()));
-        } else if (command instanceof TransactionCommand.CommitSlots commit) {
-            commit.parts().forEach(part -> add(part.batch()));
-        } else if (command instanceof TransactionCommand.FinishSlots finish && finish.commit()) {
-            finish.slots().forEach(slot -> addIntent(state.system.intents.find(finish.id(), slot)));
-        } else if (command instanceof TransactionCommand.Prepare prepare) {
-            add(prepare.batch());
-        } else if (command instanceof TransactionCommand.Commit commit) {
-            add(commit.batch());
-        } else if (command instanceof TransactionCommand.Finish finish && finish.commit()) {
-            addIntent(state.system.intents.find(finish.id(), finish.slot()));
-        }
+    @Override
+    public void expiredKeys(List<byte[]> keys) {
+        addWrites(keys);
+    }
+
+    @Override
+    public void preparedWrites(TransactionId id, List<Integer> slots) {
+        slots.forEach(slot -> addIntent(state.system.intents.find(id, slot)));
+    }
+
+    @Override
+    public void entryOfTicket(long session, int slot, long ticket) {
+        addWrites(state.system.leases.entryOfTicket(session, slot, ticket));
+    }
+
+    @Override
+    public void entriesOfSession(long session, List<SlotNumber> slots) {
+        addWrites(state.system.leases.entriesOfSession(session, slots));
+    }
+
+    @Override
+    public void orphanedEntries() {
+        addWrites(state.system.leases.orphanedEntries());
+    }
+
+    @Override
+    public void functionResults() {
+        reads.add(() -> state.system
+                .entries
+                .keys(ReservedKeys.FUNCTION_RESULTS)
+                .forEach(key -> store.get(KeySlot.of(key), key)));
+    }
+
+    @Override
+    public void clearedSpace(HiddenCommand.ClearSpace clear) {
+        addForSlot(clear.slot(), () -> new HiddenRemoval(state.system, store).prefetch(clear, disk));
+    }
+
+    private void addWrites(List<byte[]> keys) {
+        keys.forEach(key -> addWrite(key, false));
     }
 
     private void addIntent(@Nullable Intent intent) {
@@ -141,7 +151,8 @@ final class ExpectedReads {
     }
 
     /** Adds the reads of a merge, whose slots the store holds before the shard owns them. */
-    private void addCopy(OwnershipCommand.CopyPart part) {
+    @Override
+    public void copiedEntries(OwnershipCommand.CopyPart part) {
         PartialCopy copy = state.copy();
         if (copy == null || !copy.id().equals(part.id())) {
             return; // The slots will be empty.

@@ -1,17 +1,16 @@
 package io.elastickv.embedded.internal.shard;
 
-import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.LossMarker;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.RestoreMarker;
+import io.elastickv.embedded.internal.command.StateChange;
 import io.elastickv.embedded.internal.shard.meter.LoadMeter;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the commands that replace the state machine's {@link AppliedState}. Methods must be called on the apply
@@ -66,54 +65,72 @@ final class OwnershipExecutor {
     }
 
     /**
-     * Executes the command at {@code index} if this class handles commands of its type.
+     * Executes the command at {@code index}.
      *
      * @param now the log time
-     * @return the result, or null if the command has another type and was not executed
      */
-    @Nullable
-    CommandResult execute(AppliedState present, long index, long now, Command command) {
+    CommandResult execute(AppliedState present, long index, long now, StateChange command) {
         if (command instanceof OwnershipCommand) {
             // These commands move entries between stores, and then read the prepared transactions from the stores
             // again.
             present.system.intents.flush();
         }
-        if (command instanceof OwnershipCommand.SplitShard split) {
-            return split(present, index, split);
-        }
-        if (command instanceof OwnershipCommand.GiveSlots give) {
-            return give(present, index, give);
-        }
-        if (command instanceof OwnershipCommand.AbsorbSlots absorb) {
-            return receiver.absorb(present, index, now, absorb);
-        }
-        if (command instanceof OwnershipCommand.AbsorbPart part) {
-            return receiver.absorb(present, index, now, part);
-        }
-        if (command instanceof OwnershipCommand.CopyPart part) {
-            return receiver.copy(present, index, now, part);
-        }
-        if (command instanceof OwnershipCommand.DiscardCopy discard) {
-            PartialCopy copy = present.copy();
-            if (copy != null && copy.id().equals(discard.id())) {
-                receiver.discardCopy(present);
+        return command.applyTo(new StateChange.Handler() {
+            @Override
+            public CommandResult apply(OwnershipCommand.SplitShard split) {
+                return split(present, index, split);
             }
-            return DONE;
-        }
-        if (command instanceof OwnershipCommand.DropSlots drop) {
-            return drop(present, drop);
-        }
-        if (command instanceof OwnershipCommand.RaiseEpoch raise) {
-            return raiseEpoch(present, raise);
-        }
-        if (command instanceof LossMarker loss) {
-            raiseVersions(present, index, now, loss.millis()).system.feeds.restart();
-            return DONE;
-        }
-        if (command instanceof RestoreMarker restore) {
-            return restore(present, index, now, restore);
-        }
-        return null;
+
+            @Override
+            public CommandResult apply(OwnershipCommand.GiveSlots give) {
+                return give(present, index, give);
+            }
+
+            @Override
+            public CommandResult apply(OwnershipCommand.AbsorbSlots absorb) {
+                return receiver.absorb(present, index, now, absorb);
+            }
+
+            @Override
+            public CommandResult apply(OwnershipCommand.AbsorbPart part) {
+                return receiver.absorb(present, index, now, part);
+            }
+
+            @Override
+            public CommandResult apply(OwnershipCommand.CopyPart part) {
+                return receiver.copy(present, index, now, part);
+            }
+
+            @Override
+            public CommandResult apply(OwnershipCommand.DiscardCopy discard) {
+                PartialCopy copy = present.copy();
+                if (copy != null && copy.id().equals(discard.id())) {
+                    receiver.discardCopy(present);
+                }
+                return DONE;
+            }
+
+            @Override
+            public CommandResult apply(OwnershipCommand.DropSlots drop) {
+                return drop(present, drop);
+            }
+
+            @Override
+            public CommandResult apply(OwnershipCommand.RaiseEpoch raise) {
+                return raiseEpoch(present, raise);
+            }
+
+            @Override
+            public CommandResult apply(LossMarker loss) {
+                raiseVersions(present, index, now, loss.millis()).system.feeds.restart();
+                return DONE;
+            }
+
+            @Override
+            public CommandResult apply(RestoreMarker restore) {
+                return restore(present, index, now, restore);
+            }
+        });
     }
 
     private CommandResult split(AppliedState present, long index, OwnershipCommand.SplitShard split) {

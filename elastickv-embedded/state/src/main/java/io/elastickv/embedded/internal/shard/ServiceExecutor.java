@@ -3,15 +3,12 @@ package io.elastickv.embedded.internal.shard;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.CoordinationCommand;
-import io.elastickv.embedded.internal.command.DeleteUnchanged;
 import io.elastickv.embedded.internal.command.HiddenCommand;
 import io.elastickv.embedded.internal.command.HistoryCommand;
-import io.elastickv.embedded.internal.command.RangeCommand;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionResult;
 import io.elastickv.embedded.internal.command.field.Blocker;
 import io.elastickv.embedded.internal.servicestate.HiddenRemoval;
-import io.elastickv.embedded.internal.servicestate.KeyRanges;
 import io.elastickv.embedded.internal.servicestate.ServiceState;
 import io.elastickv.embedded.internal.storage.ShardStore;
 
@@ -37,32 +34,30 @@ final class ServiceExecutor {
     }
 
     CommandResult execute(Command command) {
-        CommandResult result = command instanceof Command.OnSlot onSlot ? onSlot(onSlot) : onData(command);
+        CommandResult result =
+                command instanceof Command.OnSlot onSlot ? onSlot(onSlot) : onData((Command.Data) command);
         system.feeds.endCommand();
         return result;
     }
 
-    private CommandResult onData(Command command) {
+    private CommandResult onData(Command.Data command) {
         Blocker blocker = system.intents.admit(command);
         return blocker == null ? run(command) : new CommandResult.Blocked(blocker);
     }
 
-    private CommandResult run(Command command) {
+    private CommandResult run(Command.Data command) {
         return data.execute(system.entries.version(), system.entries.now(), command);
     }
 
     private CommandResult onSlot(Command.OnSlot command) {
         if (!owned.contains(command.slot())) {
             return wrongShard;
-        } else if (command instanceof TransactionCommand.OnSlots several
-                && !several.slots().stream().allMatch(owned::contains)) {
+        } else if (!command.slots().stream().allMatch(owned::contains)) {
             return new TransactionResult.Regroup(owned.startOfRun(command.slot()), owned.endOfRun(command.slot()));
         } else if (command instanceof CoordinationCommand lease) {
             return system.leases.execute(lease, this::onData);
-        } else if (command instanceof DeleteUnchanged) {
-            return onData(command);
-        } else if (command instanceof RangeCommand range) {
-            return onRange(range);
+        } else if (command instanceof Command.Data change) {
+            return onData(change);
         } else if (command instanceof HiddenCommand removal) {
             Blocker blocker = system.intents.admit(removal);
             return blocker == null ? hidden.execute(removal) : new CommandResult.Blocked(blocker);
@@ -70,11 +65,5 @@ final class ServiceExecutor {
             return transactions.execute(step);
         }
         return system.feeds.execute((HistoryCommand) command);
-    }
-
-    private CommandResult onRange(RangeCommand command) {
-        long now = system.entries.now();
-        Blocker blocker = system.intents.blocker(command.slot(), KeyRanges.accessible(command.keys()), true, now);
-        return blocker == null ? run(command) : new CommandResult.Blocked(blocker);
     }
 }

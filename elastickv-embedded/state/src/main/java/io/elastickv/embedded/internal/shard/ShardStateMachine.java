@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
+import io.elastickv.embedded.internal.command.StateChange;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.command.query.RangeQuery;
@@ -173,16 +174,14 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
         Command command = envelope.command();
         long now = Math.max(store.logTimeMillis(), envelope.timeMillis());
         if (command instanceof Command.AdvanceTime advance) {
-            now = Math.max(now, advance.millis());
+            store.advanceTime(Math.max(now, advance.millis()));
+            return DONE;
         }
         store.advanceTime(now);
         if (command instanceof Command.OpenSession) {
             long id = sessionId(index);
             sessions.open(id, now);
             return new CommandResult.SessionOpened(id, now);
-        }
-        if (command instanceof Command.AdvanceTime) {
-            return DONE;
         }
         if (command instanceof Command.LimitSessions limits) {
             sessions.limit(SessionLimits.of(limits), now);
@@ -214,11 +213,9 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
 
     private CommandResult execute(AppliedState present, long index, long now, Command command) {
         present.system.entries.begin(index + present.versionOffset, now);
-        CommandResult changed = ownership.execute(present, index, now, command);
-        if (changed != null) {
-            return changed;
-        }
-        return present.executor.execute(command);
+        return command instanceof StateChange change
+                ? ownership.execute(present, index, now, change)
+                : present.executor.execute(command);
     }
 
     /** See {@link ShardStore#needsMaintenance}. May be called from any thread. */

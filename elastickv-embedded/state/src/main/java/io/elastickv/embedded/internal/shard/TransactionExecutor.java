@@ -30,30 +30,60 @@ final class TransactionExecutor {
     }
 
     CommandResult execute(TransactionCommand command) {
-        if (command instanceof TransactionCommand.PrepareSlots prepare) {
-            return prepare(prepare, prepare.id(), prepare.parts(), false);
-        } else if (command instanceof TransactionCommand.CommitSlots commit) {
-            return commit.preparedSlots().isEmpty()
-                    ? applyAll(commit, commit.parts())
-                    : decide(commit, commit.id(), commit.preparedSlots(), commit.parts());
-        } else if (command instanceof TransactionCommand.FinishSlots finish) {
-            finish.slots().forEach(slot -> finish(finish.id(), slot, finish.commit()));
-        } else if (command instanceof TransactionCommand.Heartbeat heartbeat) {
-            heartbeat.running().forEach(this::keepAlive);
-            heartbeat.finished().forEach(system.decisions::forget);
-        } else if (command instanceof TransactionCommand.Resolve resolve) {
-            return system.decisions.resolve(resolve.id(), resolve.abort());
-        } else if (command instanceof TransactionCommand.Prepare prepare) {
-            return prepare(prepare, prepare.id(), List.of(new Part(prepare.slot(), prepare.batch())), true);
-        } else if (command instanceof TransactionCommand.Commit commit) {
-            return decide(
-                    commit, commit.id(), commit.preparedSlots(), List.of(new Part(commit.slot(), commit.batch())));
-        } else if (command instanceof TransactionCommand.Finish finish) {
-            finish(finish.id(), finish.slot(), finish.commit());
-        } else {
-            system.decisions.forget(((TransactionCommand.Forget) command).id());
-        }
-        return DONE;
+        return command.applyTo(new TransactionCommand.Handler() {
+            @Override
+            public CommandResult apply(TransactionCommand.PrepareSlots prepare) {
+                return prepare(prepare, prepare.id(), prepare.parts(), false);
+            }
+
+            @Override
+            public CommandResult apply(TransactionCommand.CommitSlots commit) {
+                return commit.preparedSlots().isEmpty()
+                        ? applyAll(commit, commit.parts())
+                        : decide(commit, commit.id(), commit.preparedSlots(), commit.parts());
+            }
+
+            @Override
+            public CommandResult apply(TransactionCommand.FinishSlots finish) {
+                finish.slots().forEach(slot -> finish(finish.id(), slot, finish.commit()));
+                return DONE;
+            }
+
+            @Override
+            public CommandResult apply(TransactionCommand.Heartbeat heartbeat) {
+                heartbeat.running().forEach(id -> keepAlive(id));
+                heartbeat.finished().forEach(system.decisions::forget);
+                return DONE;
+            }
+
+            @Override
+            public CommandResult apply(TransactionCommand.Resolve resolve) {
+                return system.decisions.resolve(resolve.id(), resolve.abort());
+            }
+
+            @Override
+            public CommandResult apply(TransactionCommand.Prepare prepare) {
+                return prepare(prepare, prepare.id(), List.of(new Part(prepare.slot(), prepare.batch())), true);
+            }
+
+            @Override
+            public CommandResult apply(TransactionCommand.Commit commit) {
+                return decide(
+                        commit, commit.id(), commit.preparedSlots(), List.of(new Part(commit.slot(), commit.batch())));
+            }
+
+            @Override
+            public CommandResult apply(TransactionCommand.Finish finish) {
+                finish(finish.id(), finish.slot(), finish.commit());
+                return DONE;
+            }
+
+            @Override
+            public CommandResult apply(TransactionCommand.Forget forget) {
+                system.decisions.forget(forget.id());
+                return DONE;
+            }
+        });
     }
 
     private void keepAlive(TransactionId id) {

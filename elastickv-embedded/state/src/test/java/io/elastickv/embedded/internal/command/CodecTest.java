@@ -62,7 +62,9 @@ class CodecTest {
     private static Stream<Class<?>> records(Class<?> type) {
         return type.isRecord()
                 ? Stream.of(type)
-                : Stream.of(type.getPermittedSubclasses()).flatMap(CodecTest::records);
+                : Stream.of(type.getPermittedSubclasses())
+                        .flatMap(CodecTest::records)
+                        .distinct();
     }
 
     @Test

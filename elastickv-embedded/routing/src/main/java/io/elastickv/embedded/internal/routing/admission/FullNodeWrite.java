@@ -8,9 +8,8 @@ import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.command.CoordinationCommand;
-import io.elastickv.embedded.internal.command.TransactionCommand;
-import io.elastickv.embedded.internal.command.field.ExpiryChange;
+import io.elastickv.embedded.internal.command.KeyUse;
+import io.elastickv.embedded.internal.command.TransactionPhase;
 import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.command.query.QueryResult;
@@ -25,7 +24,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -111,32 +109,12 @@ public final class FullNodeWrite {
 
     /** Returns a batch that makes the same changes as a command, or null if the command changes several slots. */
     private static Command.@Nullable AtomicBatch asBatch(Command command) {
-        if (command instanceof Command.AtomicBatch batch) {
-            return batch;
-        } else if (command instanceof Command.Step step) {
-            return new Command.AtomicBatch(List.of(), List.of(step));
-        } else if (command instanceof Command.Increment increment) {
-            return asBatch(new Command.IncrementOrCreate(increment.key(), increment.delta(), ExpiryChange.NEVER));
-        } else if (command instanceof CoordinationCommand.PutEphemeral ephemeral) {
-            return asBatch(ephemeral.put());
-        } else if (command instanceof Command.PutAll all) {
-            return new Command.AtomicBatch(
-                    List.of(),
-                    IntStream.range(0, all.keys().size())
-                            .<Command.Step>mapToObj(i -> new Command.Put(
-                                    all.keys().get(i),
-                                    all.values().get(i),
-                                    Precondition.ALWAYS,
-                                    ExpiryChange.NEVER,
-                                    false))
-                            .toList());
-        } else if (command instanceof TransactionCommand.CommitSlots commit
-                && commit.parts().stream()
-                        .skip(1)
-                        .allMatch(part -> part.batch().steps().isEmpty())) {
-            return commit.parts().get(0).batch(); // A batch with fences has this form.
-        }
-        return null;
+        KeyUse use = command.keyUse();
+        List<Command.AtomicBatch> batches = use.batches();
+        // The further batches of a write with fences have only conditions.
+        boolean oneSlot =
+                batches.stream().skip(1).allMatch(batch -> batch.steps().isEmpty());
+        return oneSlot && !use.legacy() && command.phase() != TransactionPhase.PREPARE ? batches.get(0) : null;
     }
 
     /** A batch that was not applied, and the versions of the shrinking keys that the batch required. */
@@ -203,7 +181,7 @@ public final class FullNodeWrite {
             completion.success(earlier.result); // One of the caller's own requirements was not met.
         } else if (total > 0) {
             awaitRoom();
-        } else if (!anyGrows || command instanceof TransactionCommand) {
+        } else if (!anyGrows || command.phase() != TransactionPhase.NONE) {
             // A commit cannot be repeated under the same ID, so it gets no additional requirements.
             sender.accept(command, completion);
         } else {

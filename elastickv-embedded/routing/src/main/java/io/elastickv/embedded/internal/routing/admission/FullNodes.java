@@ -3,9 +3,6 @@ package io.elastickv.embedded.internal.routing.admission;
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.internal.command.Command;
-import io.elastickv.embedded.internal.command.CoordinationCommand;
-import io.elastickv.embedded.internal.command.Patch;
-import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.files.FileErrors;
 import io.elastickv.embedded.internal.routing.table.ShardRoute;
@@ -122,38 +119,15 @@ public final class FullNodes {
         return nodes.isEmpty() ? null : FullNode.refusal(shard.id(), nodes);
     }
 
-    private static boolean stores(Object command) {
-        if (command instanceof TransactionCommand.PrepareSlots prepare) {
-            return prepare.parts().stream().anyMatch(part -> stores(part.batch()));
-        }
-        if (command instanceof TransactionCommand.CommitSlots commit) {
-            return commit.parts().stream().anyMatch(part -> stores(part.batch()));
-        }
-        if (command instanceof TransactionCommand.Prepare prepare) {
-            return stores(prepare.batch());
-        }
-        if (command instanceof TransactionCommand.Commit commit) {
-            return stores(commit.batch());
-        }
-        if (command instanceof Command.AtomicBatch batch) {
-            return leavesValue(batch);
-        }
-        if (command instanceof Command.Put put) {
-            // The condition ensures that such a put replaces a value that is at least as long.
-            return !(put.condition() instanceof Precondition.ValueIs old && put.value().length <= old.value().length);
-        }
-        return command instanceof Command.PutAll
-                || command instanceof Patch
-                || command instanceof CoordinationCommand.PutEphemeral
-                || command instanceof Command.Increment
-                || command instanceof Command.IncrementOrCreate;
+    private static boolean stores(Command command) {
+        return command.keyUse().batches().stream().anyMatch(FullNodes::leavesValue);
     }
 
     /** Returns whether the batch writes a value that no later step of the batch deletes. */
     private static boolean leavesValue(Command.AtomicBatch batch) {
         Set<ByteBuffer> written = new HashSet<>();
         for (Command.Step step : batch.steps()) {
-            if (stores(step) && Growth.counts(step.key())) {
+            if (step.addsData() && Growth.counts(step.key())) {
                 written.add(ByteBuffer.wrap(step.key()));
             } else if (step instanceof Command.Delete delete && delete.condition() instanceof Precondition.Always) {
                 written.remove(ByteBuffer.wrap(step.key()));

@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.TransactionCommand;
+import io.elastickv.embedded.internal.command.TransactionPhase;
 import io.elastickv.embedded.internal.command.field.Blocker;
 import io.elastickv.embedded.internal.command.field.TransactionId;
 import io.elastickv.embedded.internal.command.query.KeyLockQuery;
@@ -25,6 +26,7 @@ import io.elastickv.embedded.internal.servicestate.Footprint;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.transaction.state.Intents;
 import java.lang.ref.WeakReference;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -100,7 +102,7 @@ public final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
 
     /** Proposes a command as soon as nothing conflicts with it. */
     public void write(byte[] envelope, Command command, WaitTerms terms, WriteReply reply) {
-        boolean transactional = command instanceof TransactionCommand;
+        boolean transactional = command.phase() != TransactionPhase.NONE;
         if ((!transactional && table.isEmpty() && intents().isEmpty()) || !leads()) {
             proposePlain(envelope, reply);
             return;
@@ -115,16 +117,13 @@ public final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
     }
 
     private Kind kindOf(Command command) {
-        if (isPrepare(command)) {
-            return Kind.PREPARE;
-        } else if (command instanceof TransactionCommand.CommitSlots commit) {
-            return commit.preparedSlots().isEmpty() && !table.hasLocks(commit.id()) ? Kind.WRITE : Kind.COMMIT;
-        }
-        return command instanceof TransactionCommand.Commit ? Kind.COMMIT : Kind.WRITE;
-    }
-
-    private static boolean isPrepare(Command command) {
-        return command instanceof TransactionCommand.Prepare || command instanceof TransactionCommand.PrepareSlots;
+        return switch (command.phase()) {
+            case PREPARE -> Kind.PREPARE;
+            case ONE_PHASE_COMMIT ->
+                table.hasLocks(Objects.requireNonNull(command.transaction())) ? Kind.COMMIT : Kind.WRITE;
+            case COMMIT -> Kind.COMMIT;
+            case NONE, RESOLVE, FOLLOW_UP -> Kind.WRITE;
+        };
     }
 
     private void proposePlain(byte[] envelope, ProposalCallback callback) {
@@ -255,7 +254,7 @@ public final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
 
         @Override
         public void proceed(LockRequest request) {
-            if (command instanceof TransactionCommand) {
+            if (command.phase() != TransactionPhase.NONE) {
                 proposeForClient(envelope, new TransactionStep(command, request, reply));
             } else {
                 proposePlain(envelope, reply);
@@ -319,8 +318,9 @@ public final class LeaderQueue implements EventLoop.Ticker, LockTable.Leader {
         private final ProposalCallback reply;
 
         TransactionStep(Command command, @Nullable LockRequest request, ProposalCallback reply) {
-            boolean keepsLocks = isPrepare(command) || command instanceof TransactionCommand.Resolve;
-            this.unlocks = keepsLocks ? null : ((TransactionCommand) command).id();
+            boolean keepsLocks =
+                    command.phase() == TransactionPhase.PREPARE || command.phase() == TransactionPhase.RESOLVE;
+            this.unlocks = keepsLocks ? null : command.transaction();
             this.request = request;
             this.reply = reply;
         }

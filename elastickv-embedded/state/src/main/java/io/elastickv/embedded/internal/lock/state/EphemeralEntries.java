@@ -58,7 +58,7 @@ final class EphemeralEntries {
                 .collect(Collectors.toSet());
     }
 
-    CommandResult put(CoordinationCommand.PutEphemeral command, Function<Command, CommandResult> data) {
+    CommandResult put(CoordinationCommand.PutEphemeral command, Function<Command.Data, CommandResult> data) {
         CommandResult result = data.apply(command.put());
         if (!(result instanceof CommandResult.Written written)) {
             return result;
@@ -95,7 +95,7 @@ final class EphemeralEntries {
      * names the entry's key and version. If a transaction has locked the key, the deletion is postponed until the lock
      * is released.
      */
-    void end(StoredTicket ticket, Function<Command, CommandResult> data) {
+    void end(StoredTicket ticket, Function<Command.Data, CommandResult> data) {
         if (!delete(ticket, data)) {
             StoredTicket orphan = ticket.with(State.ORPHANED, ticket.number(), entries.version());
             entries.put(orphan.key(), orphan, 0);
@@ -103,8 +103,8 @@ final class EphemeralEntries {
         }
     }
 
-    private boolean delete(StoredTicket ticket, Function<Command, CommandResult> data) {
-        Command delete = new Command.Delete(ticket.name(), new Precondition.VersionIs(ticket.number()), false);
+    private boolean delete(StoredTicket ticket, Function<Command.Data, CommandResult> data) {
+        Command.Data delete = new Command.Delete(ticket.name(), new Precondition.VersionIs(ticket.number()), false);
         return !isCurrent(ticket) || data.apply(delete) instanceof CommandResult.Written;
     }
 
@@ -117,7 +117,7 @@ final class EphemeralEntries {
         return !orphans.isEmpty();
     }
 
-    void settle(int slot, Function<Command, CommandResult> data) {
+    void settle(int slot, Function<Command.Data, CommandResult> data) {
         for (StoredTicket orphan : List.copyOf(orphans.values())) {
             if (orphan.slot() == slot && delete(orphan, data)) {
                 entries.remove(orphan.key());
@@ -136,26 +136,17 @@ final class EphemeralEntries {
                 .forEach(orphan -> slots.accept(orphan.slot()));
     }
 
-    /** See {@link Leases#ordinaryKeysOf}. */
-    List<byte[]> keysOf(CoordinationCommand command) {
-        Stream<StoredTicket> tickets = Stream.empty();
-        if (command instanceof CoordinationCommand.PutEphemeral put) {
-            return List.of(put.key());
-        } else if (command instanceof CoordinationCommand.Release release) {
-            tickets = Stream.ofNullable(sessions.ticket(release.session(), release.slot(), release.ticket()));
-        } else if (command instanceof CoordinationCommand.Renew renew) {
-            tickets = ticketsOf(renew.session(), renew.tickets());
-        } else if (command instanceof CoordinationCommand.EndSession end) {
-            tickets = ticketsOf(end.session(), end.records());
-        } else if (command instanceof CoordinationCommand.Settle) {
-            tickets = orphans.values().stream();
-        }
+    List<byte[]> orphanedKeys() {
+        return keysOf(orphans.values().stream());
+    }
+
+    static List<byte[]> keysOf(Stream<StoredTicket> tickets) {
         return tickets.filter(ticket -> ticket.state() == State.EPHEMERAL || ticket.state() == State.ORPHANED)
                 .map(StoredTicket::name)
                 .toList();
     }
 
-    private Stream<StoredTicket> ticketsOf(long session, List<SlotNumber> slots) {
+    Stream<StoredTicket> ticketsOf(long session, List<SlotNumber> slots) {
         return slots.stream()
                 .map(SlotNumber::slot)
                 .distinct()

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Applies the commands and answers the queries of everything that a shard keeps under a lease: locks, semaphores,
@@ -113,9 +114,19 @@ public final class Leases {
         return ephemeral.keys();
     }
 
-    /** Returns the ordinary keys that a command may read or write. */
-    public List<byte[]> ordinaryKeysOf(CoordinationCommand command) {
-        return ephemeral.keysOf(command);
+    /** Returns the key of a ticket's ephemeral entry, if the ticket has one. */
+    public List<byte[]> entryOfTicket(long session, int slot, long ticket) {
+        return EphemeralEntries.keysOf(Stream.ofNullable(sessions.ticket(session, slot, ticket)));
+    }
+
+    /** Returns the keys of the ephemeral entries that a session has in the slots. */
+    public List<byte[]> entriesOfSession(long session, List<SlotNumber> slots) {
+        return EphemeralEntries.keysOf(ephemeral.ticketsOf(session, slots));
+    }
+
+    /** Returns the keys of the ephemeral entries whose session has ended. */
+    public List<byte[]> orphanedEntries() {
+        return ephemeral.orphanedKeys();
     }
 
     /**
@@ -123,33 +134,58 @@ public final class Leases {
      *
      * @param data applies a write to an ordinary key, unless a transaction has locked the key
      */
-    public CommandResult execute(CoordinationCommand command, Function<Command, CommandResult> data) {
-        if (command instanceof LeaseCommand lease) {
-            return inSlot(command, lease.name(), () -> locks.execute(lease));
-        } else if (command instanceof CoordinationCommand.Acquire acquire) {
-            return inSlot(
-                    command,
-                    acquire.name(),
-                    () -> ifNew(command, acquire.session(), acquire.ticket(), () -> locks.acquire(acquire)));
-        } else if (command instanceof CoordinationCommand.PutEphemeral put) {
-            return inSlot(
-                    command,
-                    put.key(),
-                    () -> ifNew(command, put.session(), put.ticket(), () -> ephemeral.put(put, data)));
-        } else if (command instanceof CoordinationCommand.Release release) {
-            StoredTicket ticket = sessions.ticket(release.session(), release.slot(), release.ticket());
-            end(ticket == null ? List.of() : List.of(ticket), data);
-            return DONE;
-        } else if (command instanceof CoordinationCommand.Renew renew) {
-            return renew(renew);
-        } else if (command instanceof CoordinationCommand.EndSession end) {
-            return endSession(end, data);
-        } else if (command instanceof CoordinationCommand.ForceRelease force) {
-            return inSlot(command, force.name(), () -> new CommandResult.Count(locks.forceRelease(force.name())));
-        }
-        locks.settle(command.slot());
-        ephemeral.settle(command.slot(), data);
-        return DONE;
+    public CommandResult execute(CoordinationCommand command, Function<Command.Data, CommandResult> data) {
+        return command.applyTo(new CoordinationCommand.Handler() {
+            @Override
+            public CommandResult apply(LeaseCommand lease) {
+                return inSlot(command, lease.name(), () -> locks.execute(lease));
+            }
+
+            @Override
+            public CommandResult apply(CoordinationCommand.Acquire acquire) {
+                return inSlot(
+                        command,
+                        acquire.name(),
+                        () -> ifNew(command, acquire.session(), acquire.ticket(), () -> locks.acquire(acquire)));
+            }
+
+            @Override
+            public CommandResult apply(CoordinationCommand.PutEphemeral put) {
+                return inSlot(
+                        command,
+                        put.key(),
+                        () -> ifNew(command, put.session(), put.ticket(), () -> ephemeral.put(put, data)));
+            }
+
+            @Override
+            public CommandResult apply(CoordinationCommand.Release release) {
+                StoredTicket ticket = sessions.ticket(release.session(), release.slot(), release.ticket());
+                end(ticket == null ? List.of() : List.of(ticket), data);
+                return DONE;
+            }
+
+            @Override
+            public CommandResult apply(CoordinationCommand.Renew renew) {
+                return renew(renew);
+            }
+
+            @Override
+            public CommandResult apply(CoordinationCommand.EndSession end) {
+                return endSession(end, data);
+            }
+
+            @Override
+            public CommandResult apply(CoordinationCommand.ForceRelease force) {
+                return inSlot(command, force.name(), () -> new CommandResult.Count(locks.forceRelease(force.name())));
+            }
+
+            @Override
+            public CommandResult apply(CoordinationCommand.Settle settle) {
+                locks.settle(settle.slot());
+                ephemeral.settle(settle.slot(), data);
+                return DONE;
+            }
+        });
     }
 
     private static CommandResult inSlot(CoordinationCommand command, byte[] name, Supplier<CommandResult> action) {
@@ -187,7 +223,8 @@ public final class Leases {
         return new CoordinationResult.Renewed(entries.lastSlot, lost);
     }
 
-    private CommandResult endSession(CoordinationCommand.EndSession command, Function<Command, CommandResult> data) {
+    private CommandResult endSession(
+            CoordinationCommand.EndSession command, Function<Command.Data, CommandResult> data) {
         for (SlotNumber wanted : command.records()) {
             SessionRecord record = sessions.record(command.session(), wanted.slot());
             if (record != null
@@ -203,7 +240,7 @@ public final class Leases {
      * Ends the given lock requests (tickets). All of them are removed before any freed permits are granted, so that no
      * permit goes to another request that is about to end.
      */
-    private void end(Collection<StoredTicket> tickets, Function<Command, CommandResult> data) {
+    private void end(Collection<StoredTicket> tickets, Function<Command.Data, CommandResult> data) {
         Set<TicketIndex> changed = new LinkedHashSet<>();
         for (StoredTicket ticket : tickets) {
             sessions.remove(ticket);

@@ -484,14 +484,24 @@ public final class Feeds {
 
     /** Applies a command that registers a watch or limits the histories. */
     public CommandResult execute(HistoryCommand command) {
-        if (command instanceof LimitHistory limit) {
-            limit(limit);
-        } else if (command instanceof BlockWatchCommand watch) {
-            register(watch.slot(), watch.keys(), true);
-        } else {
-            WatchCommand watch = (WatchCommand) command;
-            register(watch.slot(), watch.keys(), false);
-        }
-        return new CommandResult.Done();
+        return command.applyTo(new HistoryCommand.Handler() {
+            @Override
+            public CommandResult apply(LimitHistory limit) {
+                limit(limit);
+                return new CommandResult.Done();
+            }
+
+            @Override
+            public CommandResult apply(BlockWatchCommand watch) {
+                register(watch.slot(), watch.keys(), true);
+                return new CommandResult.Done();
+            }
+
+            @Override
+            public CommandResult apply(WatchCommand watch) {
+                register(watch.slot(), watch.keys(), false);
+                return new CommandResult.Done();
+            }
+        });
     }
 }
