@@ -122,8 +122,6 @@
         <!-- The systems that benchmarks/peers compares with Elastickv. -->
         <rheakv.version>1.3.15.bugfix</rheakv.version>
         <hazelcast.version>5.7.0</hazelcast.version>
-        <mvstore.version>2.5.252</mvstore.version>
-        <mapdb.version>3.1.0</mapdb.version>
 
         <!-- Compile-time checks. Error Prone 2.42.0 is the last release that runs on JDK 17. -->
         <errorprone.version>2.42.0</errorprone.version>

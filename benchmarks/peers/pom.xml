@@ -13,7 +13,7 @@
 
     <artifactId>elastickv-peers</artifactId>
     <name>Elastickv beside its peers</name>
-    <description>Benchmarks that compare Elastickv with RheaKV and Hazelcast, and its index with MVStore and MapDB. Built only with -Ppeers, because those libraries are large.</description>
+    <description>Benchmarks that compare Elastickv with RheaKV and Hazelcast. Built only with -Ppeers, because those libraries are large.</description>
 
     <properties>
         <maven.deploy.skip>true</maven.deploy.skip>
@@ -59,16 +59,6 @@
             <groupId>com.hazelcast</groupId>
             <artifactId>hazelcast</artifactId>
             <version>${hazelcast.version}</version>
-        </dependency>
-        <dependency>
-            <groupId>com.h2database</groupId>
-            <artifactId>h2-mvstore</artifactId>
-            <version>${mvstore.version}</version>
-        </dependency>
-        <dependency>
-            <groupId>org.mapdb</groupId>
-            <artifactId>mapdb</artifactId>
-            <version>${mapdb.version}</version>
         </dependency>
     </dependencies>
 

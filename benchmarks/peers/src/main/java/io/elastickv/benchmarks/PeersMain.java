@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
         name = "elastickv-peers",
         mixinStandardHelpOptions = true,
         showDefaultValues = true,
-        subcommands = {IndexCommand.class, FootprintCommand.class, DiskCommand.class},
+        subcommands = {FootprintCommand.class, DiskCommand.class},
         description = "Compares Elastickv with other embeddable stores, using puts and gets of 100 bytes "
                 + "through a random one of three nodes.")
 public final class PeersMain implements Callable<Integer> {
