@@ -9,7 +9,7 @@ import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
-import io.elastickv.embedded.internal.routing.admission.MemoryLimits;
+import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.nio.file.Path;

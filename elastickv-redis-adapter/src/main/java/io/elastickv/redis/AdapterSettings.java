@@ -16,7 +16,7 @@ import io.elastickv.redis.internal.memory.ReplyMemory;
 import io.elastickv.redis.internal.resp.RequestParser;
 import io.elastickv.redis.internal.script.ScriptLimits;
 import io.elastickv.redis.internal.server.RedisServer;
-import io.elastickv.redis.internal.server.tls.TlsSettings;
+import io.elastickv.redis.internal.server.TlsSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;

@@ -2,8 +2,6 @@ package io.elastickv.cli.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.elastickv.cli.internal.command.ClientCommands;
-import io.elastickv.cli.internal.output.TerminalText;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.time.Duration;

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ReadConsistency;
-import io.elastickv.cli.internal.output.TerminalText;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.time.Duration;

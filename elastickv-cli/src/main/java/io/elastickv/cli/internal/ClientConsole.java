@@ -1,9 +1,5 @@
 package io.elastickv.cli.internal;
 
-import io.elastickv.cli.internal.command.ClientCommands;
-import io.elastickv.cli.internal.output.Json;
-import io.elastickv.cli.internal.output.Output;
-import io.elastickv.cli.internal.output.TerminalText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -1,7 +1,5 @@
 package io.elastickv.cli.internal;
 
-import io.elastickv.cli.internal.command.PlacementCommands;
-import io.elastickv.cli.internal.command.UpgradeCommand;
 import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.StorageEngine;
 import java.util.Locale;

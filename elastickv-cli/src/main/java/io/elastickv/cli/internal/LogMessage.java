@@ -2,7 +2,6 @@ package io.elastickv.cli.internal;
 
 import ch.qos.logback.classic.pattern.ClassicConverter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import io.elastickv.cli.internal.output.TerminalText;
 
 /**
  * Formats the library's log messages like the tool's own warnings. The file {@code logging.xml} refers to this class.

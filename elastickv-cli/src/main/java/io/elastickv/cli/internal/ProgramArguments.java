@@ -1,6 +1,5 @@
 package io.elastickv.cli.internal;
 
-import io.elastickv.cli.internal.output.TerminalText;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;

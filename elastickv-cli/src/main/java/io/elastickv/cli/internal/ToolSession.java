@@ -6,8 +6,6 @@ import io.elastickv.api.ClusterView;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.UnavailableException;
-import io.elastickv.cli.internal.output.Output;
-import io.elastickv.cli.internal.output.ProgressLines;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.jgroupsraft.JGroupsRaft;
 import java.io.PrintStream;

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.SlotRange;
-import io.elastickv.cli.internal.output.HeatHistory;
-import io.elastickv.cli.internal.output.HeatText;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.ElastickvNode;
-import io.elastickv.cli.internal.command.ClientCommands;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.FreePorts;
 import io.elastickv.embedded.StorageEngine;

@@ -4,9 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.cli.internal.output.Json;
-import io.elastickv.cli.internal.output.ProgressLines;
-import io.elastickv.cli.internal.output.TerminalText;
 import io.elastickv.embedded.FreePorts;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;

@@ -18,7 +18,6 @@ import io.elastickv.api.ImportMode;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.Watch;
-import io.elastickv.cli.internal.command.ClientCommands;
 import io.elastickv.embedded.LocalCluster;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

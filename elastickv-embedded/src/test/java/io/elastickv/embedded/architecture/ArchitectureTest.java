@@ -3,7 +3,9 @@ package io.elastickv.embedded.architecture;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -17,6 +19,8 @@ import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.SlotRange;
@@ -151,6 +155,33 @@ final class ArchitectureTest {
                     return target >= 0 && target < LAYERS.indexOf(layerOf(use.getOriginClass()));
                 })
                 .isEmpty();
+    }
+
+    /** Two groups of packages still depend on each other, so each group counts as one package. */
+    @Test
+    void packagesHaveNoCycles() {
+        check(slices().assignedFrom(new SliceAssignment() {
+                    @Override
+                    public SliceIdentifier getIdentifierOf(JavaClass type) {
+                        String layer = layerOf(type);
+                        if (type.getPackageName().equals(BASE) || layer.startsWith("node") || layer.equals("meeting")) {
+                            return SliceIdentifier.of("the builder and the node");
+                        }
+                        return SliceIdentifier.of(layer.equals("servicestate") ? layer : type.getPackageName());
+                    }
+
+                    @Override
+                    public String getDescription() {
+                        return "packages";
+                    }
+                })
+                .should()
+                .beFreeOfCycles());
+    }
+
+    @Test
+    void noMutableFieldIsPublic() {
+        check(fields().that().arePublic().should().beFinal());
     }
 
     @Test

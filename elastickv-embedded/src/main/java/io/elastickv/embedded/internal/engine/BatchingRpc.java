@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.engine;
 
-import io.elastickv.embedded.internal.transport.rpc.Rpc;
+import io.elastickv.embedded.internal.transport.Rpc;
 
 /** An engine's network, on which the event loop sends the messages of one iteration together. Thread-safe. */
 public interface BatchingRpc extends Rpc {

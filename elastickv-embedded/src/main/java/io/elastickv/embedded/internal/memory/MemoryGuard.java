@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.memory;
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom;
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom.Pool;
-import io.elastickv.embedded.internal.routing.admission.MemoryLimits;
+import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.storage.DiskSpace;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;

@@ -9,7 +9,7 @@ import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.node.replica.LocalShard;
 import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.routing.Router;
-import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.watch.state.Feeds;
 import io.elastickv.embedded.internal.watch.state.HistoryLimits;

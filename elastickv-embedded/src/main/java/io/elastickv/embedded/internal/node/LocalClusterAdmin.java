@@ -12,7 +12,7 @@ import io.elastickv.embedded.internal.node.disposable.LossAcceptance;
 import io.elastickv.embedded.internal.node.membership.LostMajorities;
 import io.elastickv.embedded.internal.node.placement.PlacementView;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
-import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import io.elastickv.embedded.internal.routing.ShardRoute;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

@@ -8,7 +8,7 @@ import io.elastickv.embedded.internal.node.disposable.NodeDeployment;
 import io.elastickv.embedded.internal.node.replica.LocalShard;
 import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.core.model.Role;
-import io.elastickv.embedded.internal.routing.table.RouteTable;
+import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.shard.meter.LoadMeter;
 import io.elastickv.embedded.internal.transaction.CallExecutor;
 import io.elastickv.embedded.internal.watch.ChangePolls;

@@ -6,7 +6,7 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.replica.LocalShard;
 import io.elastickv.embedded.internal.routing.Router;
-import io.elastickv.embedded.internal.transport.rpc.Rpc;
+import io.elastickv.embedded.internal.transport.Rpc;
 import java.util.Map;
 import java.util.function.Supplier;
 

@@ -19,7 +19,7 @@ import io.elastickv.embedded.internal.placement.plan.model.RelievedKey;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.core.model.Role;
-import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.io.IOException;
 import java.io.UncheckedIOException;

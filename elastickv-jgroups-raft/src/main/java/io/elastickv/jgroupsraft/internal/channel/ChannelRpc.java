@@ -1,14 +1,14 @@
 package io.elastickv.jgroupsraft.internal.channel;
 
 import io.elastickv.embedded.internal.engine.BatchingRpc;
-import io.elastickv.embedded.internal.routing.admission.MemoryLimits;
+import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
-import io.elastickv.embedded.internal.transport.rpc.EncodedMessage;
-import io.elastickv.embedded.internal.transport.rpc.PendingCalls;
-import io.elastickv.embedded.internal.transport.rpc.Responder;
-import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
-import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
-import io.elastickv.embedded.internal.transport.rpc.RpcHandler;
+import io.elastickv.embedded.internal.transport.EncodedMessage;
+import io.elastickv.embedded.internal.transport.PendingCalls;
+import io.elastickv.embedded.internal.transport.Responder;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcFailure;
+import io.elastickv.embedded.internal.transport.RpcHandler;
 import io.elastickv.jgroupsraft.internal.channel.frame.Item;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.jgroups.util.DefaultThreadFactory;
 
 /** Creates the network threads of a node. They are daemon threads named {@code elastickv-NODE-net-ROLE-NUMBER}. */
-public final class ChannelThreads extends DefaultThreadFactory {
+final class ChannelThreads extends DefaultThreadFactory {
     private static final long TERMINATION_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Set<Thread> created = Collections.newSetFromMap(new WeakHashMap<>());

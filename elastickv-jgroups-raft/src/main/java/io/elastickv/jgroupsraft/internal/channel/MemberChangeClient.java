@@ -10,7 +10,7 @@ import org.jgroups.raft.Settable;
  * missing {@code break} makes a read request also add a new member, named after the request's bytes. This class throws
  * an exception for read and write requests, so the faulty code is never reached.
  */
-public final class MemberChangeClient extends CLIENT {
+final class MemberChangeClient extends CLIENT {
 
     MemberChangeClient() {
         id = CLIENT_ID;

@@ -1,7 +1,7 @@
 package io.elastickv.jgroupsraft.internal.channel;
 
-import io.elastickv.embedded.internal.routing.admission.MemoryLimits;
-import io.elastickv.embedded.internal.transport.rpc.PendingCalls;
+import io.elastickv.embedded.internal.routing.MemoryLimits;
+import io.elastickv.embedded.internal.transport.PendingCalls;
 import io.elastickv.jgroupsraft.internal.channel.frame.Frame;
 import io.elastickv.jgroupsraft.internal.channel.frame.Item;
 import io.elastickv.jgroupsraft.internal.channel.frame.ItemQueue;

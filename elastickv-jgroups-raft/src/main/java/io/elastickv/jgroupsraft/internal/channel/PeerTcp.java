@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>If two nodes connect to each other at the same time, both connections stay open, and no message is lost.
  * </ul>
  */
-public final class PeerTcp extends BasicTCP {
+final class PeerTcp extends BasicTCP {
     private static final int CONNECT_MILLIS = 1_000;
 
     private final String node;

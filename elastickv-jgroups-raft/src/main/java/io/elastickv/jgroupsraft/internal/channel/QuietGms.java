@@ -11,7 +11,7 @@ import org.jgroups.protocols.pbcast.GMS;
  * Both are harmless. They concern only the JGroups view, which repairs itself and does not decide the members of the
  * Raft group.
  */
-public final class QuietGms extends GMS {
+final class QuietGms extends GMS {
     private static final Log QUIET = new Slf4jLogImpl(GMS.class) {
         @Override
         public void info(String format, Object... arguments) {

@@ -2,8 +2,6 @@ package io.elastickv.jgroupsraft.internal.channel;
 
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.transport.LinkFilter;
-import io.elastickv.jgroupsraft.internal.channel.diagnostics.MBeans;
-import io.elastickv.jgroupsraft.internal.channel.diagnostics.ProbeServer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;

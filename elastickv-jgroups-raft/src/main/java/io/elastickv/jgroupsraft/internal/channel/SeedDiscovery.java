@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * <p>This protocol differs from JGroups' {@code TCPPING} in two ways. It resolves host names repeatedly, and it ends
  * the initial search as soon as no more replies can be expected.
  */
-public final class SeedDiscovery extends Discovery {
+final class SeedDiscovery extends Discovery {
     private static final Logger LOG = LoggerFactory.getLogger(SeedDiscovery.class);
     private static final long CHECK_MILLIS = 5;
     private static final int MEMBERS_PER_SEARCH = 3;

@@ -11,7 +11,7 @@ import io.elastickv.embedded.FreePorts;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
 import io.elastickv.embedded.internal.transport.LinkFilter;
-import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
+import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -9,9 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.elastickv.embedded.FreePorts;
-import io.elastickv.embedded.internal.routing.admission.MemoryLimits;
+import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
-import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
+import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -19,7 +19,7 @@ import io.elastickv.embedded.internal.tls.SharedSecret;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.PeerAddress;
-import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
+import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;

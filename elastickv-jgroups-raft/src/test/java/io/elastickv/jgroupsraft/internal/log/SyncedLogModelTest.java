@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.files.FaultyFiles.Unsynced;
+import io.elastickv.embedded.internal.raft.log.LogIoException;
 import io.elastickv.embedded.internal.raft.log.QuietLog;
-import io.elastickv.embedded.internal.raft.log.error.LogIoException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;

@@ -12,10 +12,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.files.FaultyFiles.Unsynced;
+import io.elastickv.embedded.internal.raft.log.LogCorruptException;
+import io.elastickv.embedded.internal.raft.log.LogIoException;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.raft.log.QuietLog;
-import io.elastickv.embedded.internal.raft.log.error.LogCorruptException;
-import io.elastickv.embedded.internal.raft.log.error.LogIoException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.elastickv.embedded.internal.raft.log.error.LogException;
+import io.elastickv.embedded.internal.raft.log.LogException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -12,7 +12,7 @@ import java.nio.channels.WritableByteChannel;
  * Writes a large string from the heap to a client in chunks. Netty would otherwise copy the whole string into direct
  * memory first, and many containers limit direct memory to 10 MB.
  */
-public final class HeapRegion extends AbstractReferenceCounted implements FileRegion {
+final class HeapRegion extends AbstractReferenceCounted implements FileRegion {
 
     /**
      * The size above which a string is sent as a {@code HeapRegion}. For a smaller string, it is more efficient to send

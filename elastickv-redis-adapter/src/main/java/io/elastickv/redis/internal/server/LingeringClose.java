@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  * therefore discards input until the client disconnects, for at most one second.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Any failure here closes the connection.
-public final class LingeringClose extends ChannelDuplexHandler {
+final class LingeringClose extends ChannelDuplexHandler {
 
     private LingeringClose() {}
 

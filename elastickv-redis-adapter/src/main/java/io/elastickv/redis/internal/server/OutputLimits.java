@@ -7,7 +7,7 @@ import io.netty.channel.WriteBufferWaterMark;
  * Limits the output that is buffered for a client. The limits for unauthenticated clients are very low, because anyone
  * who can reach the port can open many unauthenticated connections.
  */
-public final class OutputLimits {
+final class OutputLimits {
 
     /** The memory limit for the commands and unwritten replies of an unauthenticated client. */
     static final int UNAUTHENTICATED_HELD_BYTES = 16 * 1024;

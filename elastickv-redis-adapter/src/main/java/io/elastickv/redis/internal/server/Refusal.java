@@ -1,7 +1,7 @@
 package io.elastickv.redis.internal.server;
 
 /** The reasons for rejecting a client, each with advice for the operator. */
-public enum Refusal {
+enum Refusal {
     WRONG_PASSWORD("it failed to authenticate", "Check the client's user name and password."),
     PLAIN_AT_TLS("it speaks plain text to a TLS port", "Enable TLS in the client (redis-cli --tls, rediss://)."),
     TLS_AT_PLAIN("it speaks TLS to a plain port", "Set tls() on the adapter, or disable TLS in the client."),

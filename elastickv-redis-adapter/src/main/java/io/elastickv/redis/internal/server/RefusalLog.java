@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
  * Logs warnings about rejected clients, with a separate rate limit for each reason. A client that keeps retrying can
  * therefore neither flood the log nor hide a client that fails for a different reason. Thread-safe.
  */
-public final class RefusalLog {
+final class RefusalLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(RefusalLog.class);
     private static final Duration INTERVAL = Duration.ofSeconds(30);

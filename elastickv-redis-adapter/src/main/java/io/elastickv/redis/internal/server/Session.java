@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The state of a connected client. The state is modified on the connection's event loop and may be read from any
  * thread.
  */
-public final class Session implements ClientState, Subscriber.Client {
+final class Session implements ClientState, Subscriber.Client {
 
     /** The operations that a session needs from its connection. */
     interface Control extends Subscriber.Connection {

@@ -22,7 +22,7 @@ import io.elastickv.embedded.ServicesFixture;
 import io.elastickv.embedded.TestEngine;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.NodeInspection;
-import io.elastickv.embedded.internal.routing.admission.MemoryLimits;
+import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.storage.engine.StoredBytes;
 import java.nio.file.Files;
 import java.nio.file.Path;

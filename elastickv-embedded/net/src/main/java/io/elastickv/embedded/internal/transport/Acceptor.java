@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.transport;
 
 import io.elastickv.embedded.internal.common.OncePerInterval;
-import io.elastickv.embedded.internal.transport.wire.Wire;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

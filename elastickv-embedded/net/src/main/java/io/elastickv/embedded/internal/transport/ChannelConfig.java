@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.transport;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
-import io.elastickv.embedded.internal.transport.frame.Frames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

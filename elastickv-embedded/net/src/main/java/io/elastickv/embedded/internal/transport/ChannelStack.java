@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.transport;
 
-import io.elastickv.embedded.internal.transport.frame.Frames;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashSet;

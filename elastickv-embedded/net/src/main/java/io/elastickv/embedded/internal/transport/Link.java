@@ -1,17 +1,9 @@
 package io.elastickv.embedded.internal.transport;
 
 import io.elastickv.embedded.internal.handshake.HandshakeRefusedException;
-import io.elastickv.embedded.internal.transport.frame.Assembly;
-import io.elastickv.embedded.internal.transport.frame.Frames;
-import io.elastickv.embedded.internal.transport.frame.Outbox;
-import io.elastickv.embedded.internal.transport.frame.Outbox.OutFrame;
-import io.elastickv.embedded.internal.transport.frame.Outbox.Transfer;
-import io.elastickv.embedded.internal.transport.rpc.PendingCalls;
-import io.elastickv.embedded.internal.transport.rpc.PendingCalls.Call;
-import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
-import io.elastickv.embedded.internal.transport.wire.Wire;
-import io.elastickv.embedded.internal.transport.wire.WireAttempts;
-import io.elastickv.embedded.internal.transport.wire.Wires;
+import io.elastickv.embedded.internal.transport.Outbox.OutFrame;
+import io.elastickv.embedded.internal.transport.Outbox.Transfer;
+import io.elastickv.embedded.internal.transport.PendingCalls.Call;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.net.ConnectException;
@@ -125,9 +117,9 @@ public final class Link {
     private volatile boolean sending;
 
     // The identity that the peer reports. Written by LinkTable under its lock.
-    public volatile @Nullable String name;
+    volatile @Nullable String name;
     volatile byte[] nameBytes = new byte[0];
-    public volatile long incarnation = Long.MIN_VALUE;
+    volatile long incarnation = Long.MIN_VALUE;
     volatile boolean storageless;
 
     /**
@@ -135,19 +127,19 @@ public final class Link {
      * to the other process, and not to this peer. This node still answers the peer's requests, so that the peer can
      * learn of the name conflict.
      */
-    public volatile boolean duplicateName;
+    volatile boolean duplicateName;
 
     /**
      * The hash that identifies the peer's current process, or 0 until the first frame (batch of messages) has arrived
      * from the peer. Outgoing frames carry this hash as their destination.
      */
-    public volatile long token;
+    volatile long token;
 
     /**
      * The {@link #token} of the peer process that has announced its shutdown with a GOODBYE message. Later frames from
      * that process do not make the peer reachable again.
      */
-    public volatile long leftToken;
+    volatile long leftToken;
 
     // This node's own information about the peer.
     /** Whether the peer is a configured seed. A seed is pinged even if it is not in the JGroups view. */
@@ -164,13 +156,13 @@ public final class Link {
 
     volatile boolean inView;
     /** When the last frame arrived, or {@link #NEVER} if none has arrived or the peer is known to be gone. */
-    public volatile long heardNanos = NEVER;
+    volatile long heardNanos = NEVER;
 
     volatile long lastSendNanos = NEVER;
     volatile long createdNanos;
     volatile long reconnectedNanos;
-    public volatile boolean reachable;
-    public volatile long roundTripNanos = -1;
+    volatile boolean reachable;
+    volatile long roundTripNanos = -1;
 
     public Link(IpAddress address, boolean self, LinkContext context) {
         this.address = address;

@@ -1,10 +1,7 @@
 package io.elastickv.embedded.internal.transport;
 
-import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
-import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
-
 /** The settings and services of the channel that a {@link Link} uses. */
-public interface LinkContext {
+interface LinkContext {
     String nodeName();
 
     NodeTcp tcp();

@@ -1,7 +1,5 @@
 package io.elastickv.embedded.internal.transport;
 
-import io.elastickv.embedded.internal.transport.frame.Frames;
-import io.elastickv.embedded.internal.transport.wire.Wires;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;

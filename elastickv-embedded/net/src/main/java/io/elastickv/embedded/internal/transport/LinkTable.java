@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.transport;
 
-import io.elastickv.embedded.internal.transport.frame.Frames;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Lookups are lock-free, and changes synchronize on this object.
  */
-public final class LinkTable {
+final class LinkTable {
     private final ConcurrentHashMap<IpAddress, Link> byAddress = new ConcurrentHashMap<>();
     private final ConcurrentHashMap<String, Link> byName = new ConcurrentHashMap<>();
     private final LinkContext context;

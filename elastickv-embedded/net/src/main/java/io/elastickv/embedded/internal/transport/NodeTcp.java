@@ -2,9 +2,6 @@ package io.elastickv.embedded.internal.transport;
 
 import io.elastickv.embedded.internal.handshake.Handshakes;
 import io.elastickv.embedded.internal.handshake.PeerSocket;
-import io.elastickv.embedded.internal.transport.frame.Frames;
-import io.elastickv.embedded.internal.transport.wire.Wire;
-import io.elastickv.embedded.internal.transport.wire.Wires;
 import java.io.DataInput;
 import java.io.IOException;
 import java.lang.reflect.Method;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * A JGroups connection over a socket that has completed Elastickv's handshake. This kind of connection is called the
  * bulk connection, because it carries the large messages.
  */
-public final class PeerConnection extends TcpConnection {
+final class PeerConnection extends TcpConnection {
     /**
      * The JGroups version that is announced to peers, regardless of the version that Elastickv bundles. A fixed value
      * is used because standard JGroups closes a connection from another minor version.

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * Defers waking the threads that write to the network, so that a batch of messages from one thread costs only one
  * wake-up per peer. All state is thread-local.
  */
-public final class SendScopes {
+final class SendScopes {
     /**
      * Null for the application's threads, where a scope would keep the class loader alive after the node has closed.
      */

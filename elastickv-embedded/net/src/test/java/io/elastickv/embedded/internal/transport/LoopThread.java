@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.transport;
 
-import io.elastickv.embedded.internal.transport.wire.WireLoop;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.embedded.Signals;
-import io.elastickv.embedded.internal.transport.rpc.EncodedMessage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

@@ -3,7 +3,6 @@ package io.elastickv.embedded.internal.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;

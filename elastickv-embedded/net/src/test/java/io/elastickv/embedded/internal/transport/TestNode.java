@@ -1,8 +1,6 @@
 package io.elastickv.embedded.internal.transport;
 
 import io.elastickv.embedded.FreePorts;
-import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
-import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;

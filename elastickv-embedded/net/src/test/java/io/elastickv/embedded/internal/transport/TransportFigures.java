@@ -1,9 +1,6 @@
 package io.elastickv.embedded.internal.transport;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.elastickv.embedded.internal.transport.rpc.EncodedMessage;
-import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
-import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

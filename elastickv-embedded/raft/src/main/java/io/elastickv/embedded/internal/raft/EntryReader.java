@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.raft;
 
 import io.elastickv.embedded.internal.raft.core.model.LogEntry;
+import io.elastickv.embedded.internal.raft.log.EntriesGoneException;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
 import io.elastickv.embedded.internal.raft.log.LogReadCallback;
-import io.elastickv.embedded.internal.raft.log.error.EntriesGoneException;
 import java.util.List;
 import java.util.function.Consumer;
 

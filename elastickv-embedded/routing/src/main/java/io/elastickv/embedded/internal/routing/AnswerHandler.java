@@ -12,7 +12,6 @@ import io.elastickv.embedded.internal.command.query.RangeQuery;
 import io.elastickv.embedded.internal.command.query.TransactionQuery;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
-import io.elastickv.embedded.internal.routing.locktable.WaitTerms;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

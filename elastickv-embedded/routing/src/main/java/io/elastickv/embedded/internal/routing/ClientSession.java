@@ -7,7 +7,6 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.EventLoop;
-import io.elastickv.embedded.internal.routing.table.ShardRoute;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

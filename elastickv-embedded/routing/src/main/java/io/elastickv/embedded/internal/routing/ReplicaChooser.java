@@ -3,7 +3,6 @@ package io.elastickv.embedded.internal.routing;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.command.query.Query;
-import io.elastickv.embedded.internal.routing.table.ShardRoute;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 

@@ -7,7 +7,6 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.command.query.KeyLockQuery;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
-import io.elastickv.embedded.internal.routing.table.ShardRoute;
 import java.time.Duration;
 
 /** Builds the exceptions for failed operations, which name the shard, the cause and the possible effect. */

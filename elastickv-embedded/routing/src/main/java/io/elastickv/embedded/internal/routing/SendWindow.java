@@ -1,9 +1,6 @@
 package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.embedded.internal.raft.EventLoop;
-import io.elastickv.embedded.internal.routing.admission.Admission;
-import io.elastickv.embedded.internal.routing.admission.Backlog;
-import io.elastickv.embedded.internal.routing.admission.DrainRate;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

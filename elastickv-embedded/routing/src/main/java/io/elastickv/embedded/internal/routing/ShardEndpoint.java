@@ -17,8 +17,6 @@ import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.raft.contract.ReadCallback;
 import io.elastickv.embedded.internal.raft.core.model.Role;
-import io.elastickv.embedded.internal.routing.locktable.LeaderQueue;
-import io.elastickv.embedded.internal.routing.locktable.WaitTerms;
 import io.elastickv.embedded.internal.servicestate.Footprint;
 import io.elastickv.embedded.internal.shard.Prefetch;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;

@@ -6,11 +6,6 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.query.KeyLockQuery;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
-import io.elastickv.embedded.internal.routing.admission.Admission;
-import io.elastickv.embedded.internal.routing.admission.Backlog;
-import io.elastickv.embedded.internal.routing.admission.Reservation;
-import io.elastickv.embedded.internal.routing.locktable.WaitTerms;
-import io.elastickv.embedded.internal.routing.table.RouteTable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * operation, and is used on that client's event loop. If the operation's slot moves to another shard, the object is
  * handed to the {@code ShardClient} for that shard.
  */
-public abstract class ShardOperation {
+abstract class ShardOperation {
 
     /** Used instead of a slot if the operation addresses a shard, whichever slots the shard owns. */
     public static final int NO_SLOT = -1;
@@ -31,7 +26,7 @@ public abstract class ShardOperation {
     public final long deadlineNanos;
 
     /** When the call began of which this operation is a step. Older calls go first under overload. */
-    public long callStartNanos;
+    long callStartNanos;
 
     /** The place in the backlog of a {@link SendWindow}, or null. */
     Backlog.@Nullable Entry<ShardOperation> queued;
@@ -78,18 +73,18 @@ public abstract class ShardOperation {
     /** Also read by the thread that runs a slow read. */
     volatile boolean done;
     /** The size that {@link Admission} has counted for the operation, or -1 if the operation is not counted. */
-    public int admittedBytes = -1;
+    int admittedBytes = -1;
     /** Whether the operation waits for admission capacity until its deadline instead of being rejected. */
-    public boolean patient;
+    boolean patient;
     /** Whether the last refusal was for overload. */
     boolean overloaded;
     /** The reason why the last attempt failed, for the final error message, or an empty string. */
     String lastProblem = "";
 
     /** Whether every node understands {@link WaitTerms}. */
-    public boolean leadersQueue;
+    boolean leadersQueue;
     /** The place in the leader's queue that the next attempt takes over. */
-    public long ticket = WaitTerms.NO_TICKET;
+    long ticket = WaitTerms.NO_TICKET;
 
     public ShardOperation(int slot, long startNanos, long deadlineNanos) {
         this.slot = slot;
@@ -132,9 +127,9 @@ public abstract class ShardOperation {
          * limits on requests in flight. The limits do not count such a command a second time. The value is 0 for a
          * command without a reservation.
          */
-        public int reservedBytes;
+        int reservedBytes;
         /** The bytes that are reserved while a large command is being sent, or 0. */
-        public int sendingBytes;
+        int sendingBytes;
         /** The session that numbered the command. The command may have moved to another shard since. */
         @Nullable
         ClientSession home;

@@ -1,8 +1,6 @@
 package io.elastickv.embedded.internal.routing;
 
 import io.elastickv.api.SlotRange;
-import io.elastickv.embedded.internal.routing.table.RouteBook;
-import io.elastickv.embedded.internal.routing.table.RouteTable;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;

@@ -14,7 +14,7 @@ import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.routing.ClientFixture.Sent;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
-import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
+import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -8,7 +8,7 @@ import io.elastickv.embedded.internal.backup.BackupProtocol.Standing;
 import io.elastickv.embedded.internal.backup.LeaderCalls.Outcome;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import io.elastickv.embedded.internal.routing.ShardRoute;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

@@ -10,7 +10,7 @@ import io.elastickv.embedded.internal.backup.file.BackupWriter;
 import io.elastickv.embedded.internal.backup.file.EntryBlock;
 import io.elastickv.embedded.internal.backup.file.EntryCount;
 import io.elastickv.embedded.internal.files.NodeFiles;
-import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import io.elastickv.embedded.internal.routing.ShardRoute;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;

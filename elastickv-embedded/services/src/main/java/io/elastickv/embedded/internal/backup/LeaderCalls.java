@@ -4,8 +4,8 @@ import io.elastickv.embedded.internal.backup.BackupProtocol.Refusal;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
-import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -20,7 +20,7 @@ final class LeaderCalls {
     /** Sends an RPC to a node, which may be the local node. */
     @FunctionalInterface
     interface Rpc {
-        /** See {@link io.elastickv.embedded.internal.transport.rpc.NodeRpc#call}. */
+        /** See {@link io.elastickv.embedded.internal.transport.NodeRpc#call}. */
         void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
     }
 

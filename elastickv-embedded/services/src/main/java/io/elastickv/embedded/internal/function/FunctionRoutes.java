@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.function;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;
-import io.elastickv.embedded.internal.routing.table.RouteTable;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;

@@ -12,7 +12,7 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.transaction.CallExecutor;
 import io.elastickv.embedded.internal.transaction.KeyEntry;
-import io.elastickv.embedded.internal.transport.rpc.Responder;
+import io.elastickv.embedded.internal.transport.Responder;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Objects;

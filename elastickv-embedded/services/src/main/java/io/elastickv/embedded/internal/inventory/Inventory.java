@@ -15,7 +15,7 @@ import io.elastickv.embedded.internal.command.query.InventoryAnswer.Item;
 import io.elastickv.embedded.internal.command.query.InventoryQuery.Subject;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
-import io.elastickv.embedded.internal.transport.rpc.Rpc;
+import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.watch.state.Feeds;
 import java.time.Duration;
 import java.util.Arrays;

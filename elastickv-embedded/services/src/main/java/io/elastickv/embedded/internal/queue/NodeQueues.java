@@ -20,7 +20,7 @@ import io.elastickv.embedded.internal.queue.state.QueueRequest.Enqueue;
 import io.elastickv.embedded.internal.queue.state.QueueRequest.Settlement;
 import io.elastickv.embedded.internal.queue.state.Receipt;
 import io.elastickv.embedded.internal.queue.state.StoredQueue;
-import io.elastickv.embedded.internal.routing.admission.MemoryLimits;
+import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import java.time.Duration;
 import java.util.LinkedHashSet;

@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.topic;
 
 import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.internal.common.Futures;
-import io.elastickv.embedded.internal.routing.admission.MemoryLimits;
+import io.elastickv.embedded.internal.routing.MemoryLimits;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

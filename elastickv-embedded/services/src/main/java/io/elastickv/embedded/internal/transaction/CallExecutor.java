@@ -9,7 +9,7 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.BatchTrigger;
 import io.elastickv.embedded.internal.common.Futures;
-import io.elastickv.embedded.internal.routing.admission.MemoryLimits;
+import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.transaction.commit.Coordinators;
 import io.elastickv.embedded.internal.transaction.draft.ConflictHistory;
 import java.time.Duration;

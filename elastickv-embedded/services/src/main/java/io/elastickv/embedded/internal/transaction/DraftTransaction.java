@@ -116,7 +116,7 @@ final class DraftTransaction
     private @Nullable StoredValue stored(Bytes key, boolean withValue) {
         RecordedRead.OfKey guess = guesses == null ? null : guesses.guess(key, withValue);
         if (guess != null) {
-            return guess.value;
+            return guess.value();
         }
         attempt.read(List.of(key), withValue, deadlineNanos);
         StoredValue entry = draft.reads.value(key);
@@ -286,14 +286,10 @@ final class DraftTransaction
     }
 
     private RangeOverlay overlay() {
-        RangeOverlay overlay = draft.overlay;
+        RangeOverlay overlay = draft.overlay();
         if (overlay == null) {
-            overlay = new RangeOverlay(draft.reads);
-            for (Bytes key : draft.writtenKeys()) {
-                overlay.update(key, draft.latestWrite(key));
-            }
+            overlay = draft.createOverlay();
             writes.forEach(overlay::update);
-            draft.overlay = overlay;
         }
         return overlay;
     }
@@ -365,8 +361,9 @@ final class DraftTransaction
         use(key, write.valueBytes() - (replaced == null ? 0 : replaced.valueBytes()));
         writes.put(key, write);
         tombstones.remove(key);
-        if (draft.overlay != null) {
-            draft.overlay.update(key, write);
+        RangeOverlay overlay = draft.overlay();
+        if (overlay != null) {
+            overlay.update(key, write);
         }
     }
 
@@ -452,7 +449,7 @@ final class DraftTransaction
     }
 
     void discardWrites() {
-        RangeOverlay overlay = draft.overlay;
+        RangeOverlay overlay = draft.overlay();
         if (overlay != null) {
             writes.keySet().forEach(key -> overlay.update(key, draft.latestWrite(key)));
         }
@@ -478,8 +475,9 @@ final class DraftTransaction
         writes.forEach((key, write) -> draft.add(
                 key, write, write.expiry() instanceof ExpiryChange.At ? attempt.latestLeaderMillis(key) : wallMillis));
         draft.fences.addAll(fences);
-        draft.allowedOnFullNode &= allowedOnFullNode || writes.isEmpty();
-        draft.mayUseReserve &= mayUseReserve || allowedOnFullNode || writes.isEmpty();
+        if (!writes.isEmpty()) {
+            draft.restrict(allowedOnFullNode, mayUseReserve);
+        }
         writes.forEach((key, write) -> {
             if (write.isPut() && EvictionMarks.isNeeded(key, Objects.requireNonNull(write.value()), minMarkedBytes)) {
                 draft.markedKeys.add(key);

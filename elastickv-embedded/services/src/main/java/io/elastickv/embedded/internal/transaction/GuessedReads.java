@@ -132,7 +132,7 @@ final class GuessedReads {
             return null;
         }
         RecordedRead.OfKey read = newGuess(key, withValue);
-        if (read == null || (earlier != null && !isSameVersion(earlier.read.value, read.value))) {
+        if (read == null || (earlier != null && !isSameVersion(earlier.read.value(), read.value()))) {
             return null;
         }
         unconfirmed.put(key, new Guess(read, withValue));
@@ -228,13 +228,13 @@ final class GuessedReads {
         long neededBytes = 0;
         for (Guess guess : unconfirmed.values()) {
             Bytes key = UnsafeBytes.wrap(guess.read.key);
-            boolean right = isSameVersion(guess.read.value, reads.value(key));
+            boolean right = isSameVersion(guess.read.value(), reads.value(key));
             misled |= !right;
             if (!guess.withValue || reads.contains(key, true)) {
                 continue;
             }
             if (right) {
-                reads.addValue(key, Objects.requireNonNull(guess.read.value));
+                reads.addValue(key, Objects.requireNonNull(guess.read.value()));
                 valueBytes += guess.read.valueLength;
             } else if (neededBytes + reads.valueLength(key) <= MAX_FETCHED_VALUE_BYTES) {
                 neededValues.add(key);

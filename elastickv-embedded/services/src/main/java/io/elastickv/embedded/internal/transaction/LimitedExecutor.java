@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.transaction;
 
-import io.elastickv.embedded.internal.routing.admission.Backlog;
+import io.elastickv.embedded.internal.routing.Backlog;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Executor;

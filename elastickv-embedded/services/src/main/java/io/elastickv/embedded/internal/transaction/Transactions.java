@@ -14,7 +14,7 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.TransactionResult;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.transaction.commit.Coordinators;
-import io.elastickv.embedded.internal.transaction.commit.SlotBatches;
+import io.elastickv.embedded.internal.transaction.draft.SlotBatches;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

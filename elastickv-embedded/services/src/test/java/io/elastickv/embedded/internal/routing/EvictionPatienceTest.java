@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.eviction.NodeEviction;
-import io.elastickv.embedded.internal.routing.admission.FullNodes;
 import io.elastickv.embedded.internal.shared.EvictionPolicy;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -13,7 +13,6 @@ import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.Transaction;
 import io.elastickv.embedded.internal.common.ClusterVersion;
-import io.elastickv.embedded.internal.routing.admission.FullNodes;
 import io.elastickv.embedded.internal.shared.FullNode;
 import java.nio.file.Path;
 import java.time.Duration;

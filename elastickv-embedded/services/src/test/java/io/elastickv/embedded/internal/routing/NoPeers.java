@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.routing;
 
-import io.elastickv.embedded.internal.transport.rpc.Rpc;
-import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
-import io.elastickv.embedded.internal.transport.rpc.RpcHandler;
+import io.elastickv.embedded.internal.transport.Rpc;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcHandler;
 
 /** The network of a node that has no peers. */
 final class NoPeers implements Rpc {

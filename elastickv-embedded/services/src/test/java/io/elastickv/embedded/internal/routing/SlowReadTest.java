@@ -10,7 +10,7 @@ import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.servicestate.KeyRanges;
-import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
+import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Queue;

@@ -29,7 +29,7 @@ import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import io.elastickv.embedded.internal.transaction.Transactions;
 import io.elastickv.embedded.internal.transaction.commit.Coordinators;
-import io.elastickv.embedded.internal.transport.rpc.RpcHandler;
+import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -30,8 +30,8 @@ import io.elastickv.embedded.internal.topic.NodeMessages;
 import io.elastickv.embedded.internal.transaction.Transactions;
 import io.elastickv.embedded.internal.transaction.commit.Coordinators;
 import io.elastickv.embedded.internal.transaction.commit.Resolver;
-import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
-import io.elastickv.embedded.internal.transport.rpc.RpcHandler;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcHandler;
 import io.elastickv.embedded.internal.watch.ChangePolls;
 import io.elastickv.embedded.internal.watch.Decoder;
 import io.elastickv.embedded.internal.watch.KeyWatch;
@@ -104,7 +104,7 @@ final class ClientLayer {
                 () -> run.simulation.nodeNames.stream().filter(routing::reaches).toList());
     }
 
-    private final class PeerRpc implements io.elastickv.embedded.internal.transport.rpc.Rpc {
+    private final class PeerRpc implements io.elastickv.embedded.internal.transport.Rpc {
         @Override
         public void register(int method, RpcHandler handler) {
             routing.register(method, handler);

@@ -29,7 +29,7 @@ import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.shard.SplitHost;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
-import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcCallback;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.simulation;
 
 import io.elastickv.embedded.internal.raft.core.model.LogEntry;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
-import io.elastickv.embedded.internal.raft.log.error.LogException;
+import io.elastickv.embedded.internal.raft.log.LogException;
 import java.util.List;
 
 /** Checks the invariants of a log on a simulated disk. */

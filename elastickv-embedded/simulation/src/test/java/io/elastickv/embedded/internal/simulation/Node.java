@@ -4,10 +4,10 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
+import io.elastickv.embedded.internal.raft.log.LogException;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.raft.log.SyncMode;
-import io.elastickv.embedded.internal.raft.log.error.LogException;
 import io.elastickv.embedded.internal.simulation.SimulatedDisk.Unsynced;
 import java.io.IOException;
 import java.io.UncheckedIOException;

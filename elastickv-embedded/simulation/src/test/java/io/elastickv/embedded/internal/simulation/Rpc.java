@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.simulation;
 
-import io.elastickv.embedded.internal.transport.rpc.EncodedMessage;
-import io.elastickv.embedded.internal.transport.rpc.Responder;
-import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
-import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
-import io.elastickv.embedded.internal.transport.rpc.RpcHandler;
+import io.elastickv.embedded.internal.transport.EncodedMessage;
+import io.elastickv.embedded.internal.transport.Responder;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcFailure;
+import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;

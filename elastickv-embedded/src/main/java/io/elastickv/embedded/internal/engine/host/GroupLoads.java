@@ -10,7 +10,7 @@ import io.elastickv.embedded.internal.placement.load.LoadReport;
 import io.elastickv.embedded.internal.placement.load.LoadReportCodec;
 import io.elastickv.embedded.internal.placement.load.LoadReporter;
 import io.elastickv.embedded.internal.placement.load.LoadTable;
-import io.elastickv.embedded.internal.transport.rpc.Rpc;
+import io.elastickv.embedded.internal.transport.Rpc;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;

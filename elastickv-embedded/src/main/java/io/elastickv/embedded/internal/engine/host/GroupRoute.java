@@ -15,7 +15,7 @@ import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.routing.Claim;
 import io.elastickv.embedded.internal.routing.Router;
-import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import io.elastickv.embedded.internal.routing.ShardRoute;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

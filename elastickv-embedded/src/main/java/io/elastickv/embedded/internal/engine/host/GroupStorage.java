@@ -16,7 +16,7 @@ import io.elastickv.embedded.internal.node.directory.NodeStores;
 import io.elastickv.embedded.internal.node.replica.StorageUpkeep;
 import io.elastickv.embedded.internal.placement.load.LoadReporter;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
-import io.elastickv.embedded.internal.routing.admission.FullNodes;
+import io.elastickv.embedded.internal.routing.FullNodes;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;

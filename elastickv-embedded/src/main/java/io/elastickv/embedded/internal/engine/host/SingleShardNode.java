@@ -32,7 +32,7 @@ import io.elastickv.embedded.internal.node.replica.LocalShard;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.routing.Router;
-import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import io.elastickv.embedded.internal.routing.ShardRoute;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;

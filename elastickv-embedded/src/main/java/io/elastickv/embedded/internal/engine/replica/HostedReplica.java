@@ -28,7 +28,7 @@ import io.elastickv.embedded.internal.raft.core.model.Effects.ReadFailed;
 import io.elastickv.embedded.internal.raft.core.model.Effects.ReadReady;
 import io.elastickv.embedded.internal.raft.core.model.ReadFailure;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
-import io.elastickv.embedded.internal.routing.admission.MemoryLimits;
+import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.util.HashMap;
 import java.util.List;

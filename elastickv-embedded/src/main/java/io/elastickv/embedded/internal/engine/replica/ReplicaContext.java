@@ -7,7 +7,7 @@ import io.elastickv.embedded.internal.node.directory.NodeStores;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.contract.GroupListener;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
-import io.elastickv.embedded.internal.transport.rpc.Rpc;
+import io.elastickv.embedded.internal.transport.Rpc;
 import java.nio.file.Path;
 
 /**

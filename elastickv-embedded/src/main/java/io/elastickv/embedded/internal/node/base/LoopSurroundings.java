@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.node.base;
 import io.elastickv.embedded.internal.client.CallbackBatcher;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
-import io.elastickv.embedded.internal.transport.wire.WireLoop;
+import io.elastickv.embedded.internal.transport.WireLoop;
 
 /**
  * Connects an event loop to the network and to the application's callers. An idle loop waits for network input. The

@@ -4,7 +4,7 @@ import io.elastickv.embedded.internal.client.CallbackBatcher;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
-import io.elastickv.embedded.internal.transport.wire.WireLoop;
+import io.elastickv.embedded.internal.transport.WireLoop;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;

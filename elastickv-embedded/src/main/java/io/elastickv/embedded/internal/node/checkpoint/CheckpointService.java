@@ -7,7 +7,7 @@ import io.elastickv.embedded.internal.raft.CheckpointedReplica;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
-import io.elastickv.embedded.internal.transport.rpc.Rpc;
+import io.elastickv.embedded.internal.transport.Rpc;
 import java.util.Collection;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;

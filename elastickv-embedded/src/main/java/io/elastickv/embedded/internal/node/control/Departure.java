@@ -3,9 +3,9 @@ package io.elastickv.embedded.internal.node.control;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.replica.LocalGroups;
-import io.elastickv.embedded.internal.transport.rpc.NodeRpc;
-import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
-import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
+import io.elastickv.embedded.internal.transport.NodeRpc;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 
 /**

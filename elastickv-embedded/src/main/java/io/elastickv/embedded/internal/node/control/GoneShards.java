@@ -2,8 +2,8 @@ package io.elastickv.embedded.internal.node.control;
 
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
-import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.function.IntPredicate;
 import org.slf4j.Logger;

@@ -11,7 +11,7 @@ import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.plan.model.AutomationSwitches;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.routing.Router;
-import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import io.elastickv.embedded.internal.routing.ShardRoute;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

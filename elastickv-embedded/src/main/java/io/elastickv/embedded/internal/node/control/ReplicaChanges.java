@@ -21,8 +21,8 @@ import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.core.model.MemberChange;
 import io.elastickv.embedded.internal.raft.core.model.PeerProgress;
 import io.elastickv.embedded.internal.raft.core.model.Role;
-import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
-import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -52,7 +52,7 @@ public final class ReplicaChanges {
      */
     private static final int MISSING_CHECK_PASSES = 5;
 
-    /** Sends an RPC to a node, like {@link io.elastickv.embedded.internal.transport.rpc.NodeRpc}. */
+    /** Sends an RPC to a node, like {@link io.elastickv.embedded.internal.transport.NodeRpc}. */
     public interface Calls {
         void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
     }

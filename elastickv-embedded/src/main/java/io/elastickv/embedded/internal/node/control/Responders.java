@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.node.control;
 
-import io.elastickv.embedded.internal.transport.rpc.EncodedMessage;
-import io.elastickv.embedded.internal.transport.rpc.Responder;
+import io.elastickv.embedded.internal.transport.EncodedMessage;
+import io.elastickv.embedded.internal.transport.Responder;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 

@@ -5,8 +5,8 @@ import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.placement.load.MemoryReport;
 import io.elastickv.embedded.internal.placement.plan.model.DataSize;
-import io.elastickv.embedded.internal.transport.rpc.RpcCallback;
-import io.elastickv.embedded.internal.transport.rpc.RpcFailure;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 

@@ -2,10 +2,10 @@ package io.elastickv.embedded.internal.node.directory;
 
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.raft.log.LogException;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.raft.log.SyncMode;
-import io.elastickv.embedded.internal.raft.log.error.LogException;
 import io.elastickv.embedded.internal.storage.DiskStorage;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.embedded.internal.transport.PeerAddress;

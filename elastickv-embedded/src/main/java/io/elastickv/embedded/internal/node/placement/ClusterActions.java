@@ -9,7 +9,7 @@ import io.elastickv.embedded.internal.node.control.OwnershipProtocol;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
 import io.elastickv.embedded.internal.placement.driver.Actions;
 import io.elastickv.embedded.internal.placement.driver.Ownership;
-import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import java.util.List;

@@ -16,7 +16,7 @@ import io.elastickv.embedded.internal.placement.plan.model.ReplicaState;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.routing.Router;
-import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -26,7 +26,7 @@ import io.elastickv.embedded.internal.placement.load.LoadReporter;
 import io.elastickv.embedded.internal.placement.load.LoadTable;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.routing.Router;
-import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
 import java.nio.file.Path;
 import java.util.Map;

@@ -8,7 +8,7 @@ import io.elastickv.embedded.internal.raft.contract.GroupTransport;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessage;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessageCodec;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
-import io.elastickv.embedded.internal.transport.rpc.EncodedMessage;
+import io.elastickv.embedded.internal.transport.EncodedMessage;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashMap;

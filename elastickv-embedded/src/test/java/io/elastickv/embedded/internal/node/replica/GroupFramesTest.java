@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessage;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessageCodec;
-import io.elastickv.embedded.internal.transport.rpc.EncodedMessage;
+import io.elastickv.embedded.internal.transport.EncodedMessage;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;

@@ -1,10 +1,7 @@
 package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.embedded.internal.servicestate.ServiceState;
-import io.elastickv.embedded.internal.shard.journal.ChangeJournal;
-import io.elastickv.embedded.internal.shard.journal.TrackedStore;
 import io.elastickv.embedded.internal.shard.meter.LoadMeter;
-import io.elastickv.embedded.internal.shard.query.QueryExecutor;
 import io.elastickv.embedded.internal.shard.session.SessionLimits;
 import io.elastickv.embedded.internal.shard.session.SessionTable;
 import io.elastickv.embedded.internal.storage.ShardStore;

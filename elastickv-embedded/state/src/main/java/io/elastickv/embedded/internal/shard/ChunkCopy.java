@@ -8,8 +8,6 @@ import io.elastickv.embedded.internal.command.OwnershipCommand.CopyPart;
 import io.elastickv.embedded.internal.command.field.CopyId;
 import io.elastickv.embedded.internal.command.field.RemovedRange;
 import io.elastickv.embedded.internal.command.field.StoredValue;
-import io.elastickv.embedded.internal.shard.journal.ChangedKeys;
-import io.elastickv.embedded.internal.shard.journal.TrackedStore;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

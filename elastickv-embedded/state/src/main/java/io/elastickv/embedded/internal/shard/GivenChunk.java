@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.command.MergeChunk;
-import io.elastickv.embedded.internal.shard.journal.TrackedStore;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import java.util.List;

@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.api.SlotRange;
-import io.elastickv.embedded.internal.shard.journal.TrackedStore;
 import io.elastickv.embedded.internal.shard.meter.LoadMeter;
 import io.elastickv.embedded.internal.storage.CaptureBound;
 import io.elastickv.embedded.internal.storage.DiskAccess;

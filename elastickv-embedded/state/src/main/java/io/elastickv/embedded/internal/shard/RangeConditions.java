@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Objects;
 
 /** Evaluates the conditions on ranges, for commits and for the queries with which a transaction checks its reads. */
-public final class RangeConditions {
+final class RangeConditions {
 
     /** The maximum number of keys that are fetched from the index at a time. A key may have 64 KiB. */
     private static final int BATCH_KEYS = 64;

@@ -253,12 +253,12 @@ final class SessionsPart implements CheckpointSource.Part {
         List<Result> found = new ArrayList<>();
         results.forEach((sequence, result, order) -> found.add(new Result(sequence, order, result)));
         out.putVarint(session.id());
-        out.putVarint(results.lastUseMillis);
-        out.putVarint(results.floor);
-        out.putVarint(results.last - results.floor + 1);
+        out.putVarint(results.lastUseMillis());
+        out.putVarint(results.floor());
+        out.putVarint(results.last() - results.floor() + 1);
         out.putVarint(found.size());
         for (Result result : found) {
-            out.putVarint(result.sequence() - results.floor);
+            out.putVarint(result.sequence() - results.floor());
             out.putVarint(result.payloadOrder());
             putBytes(ResultCodec.encode(result.result()), out);
         }

@@ -18,7 +18,7 @@ import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import io.elastickv.embedded.internal.placement.driver.Ownership;
 import io.elastickv.embedded.internal.raft.contract.FreezeCallback;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
-import io.elastickv.embedded.internal.routing.table.ShardRoute;
+import io.elastickv.embedded.internal.routing.ShardRoute;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;

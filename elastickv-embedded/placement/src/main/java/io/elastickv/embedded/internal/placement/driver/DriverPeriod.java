@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  * The translation pretends that the earlier driver made its last write at the moment when the current driver took over.
  * For example, a timestamp five seconds before that last write becomes five seconds before the takeover.
  */
-public final class DriverPeriod {
+final class DriverPeriod {
 
     private static final long RECENT_MILLIS = 600_000;
     private static final long TOLERATED_SKEW_MILLIS = 10_000;

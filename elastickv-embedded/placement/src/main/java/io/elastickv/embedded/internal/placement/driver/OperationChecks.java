@@ -7,7 +7,6 @@ import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
 import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
-import io.elastickv.embedded.internal.placement.driver.step.SplitSteps;
 import io.elastickv.embedded.internal.placement.plan.Planner;
 import io.elastickv.embedded.internal.placement.plan.model.Descriptions;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState;

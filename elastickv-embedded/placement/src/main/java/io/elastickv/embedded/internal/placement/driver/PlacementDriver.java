@@ -10,7 +10,6 @@ import io.elastickv.embedded.internal.placement.catalog.CatalogSettings;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.catalog.CatalogStore;
 import io.elastickv.embedded.internal.placement.catalog.PastOperation;
-import io.elastickv.embedded.internal.placement.driver.step.Steps;
 import io.elastickv.embedded.internal.placement.plan.Planner;
 import io.elastickv.embedded.internal.placement.plan.model.AutomationSwitches;
 import io.elastickv.embedded.internal.placement.plan.model.Loads;

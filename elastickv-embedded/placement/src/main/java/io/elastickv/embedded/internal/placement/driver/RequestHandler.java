@@ -9,7 +9,6 @@ import io.elastickv.embedded.internal.placement.catalog.CatalogSettings;
 import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.catalog.PastOperation;
-import io.elastickv.embedded.internal.placement.driver.step.SplitSteps;
 import io.elastickv.embedded.internal.placement.plan.model.AutomationSwitches;
 import io.elastickv.embedded.internal.placement.plan.model.Descriptions;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState.Lifecycle;

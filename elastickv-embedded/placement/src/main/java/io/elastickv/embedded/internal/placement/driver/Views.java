@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * The input consists of two {@link CatalogView}s: one for the shards, and one for the Raft group that stores the
  * catalog.
  */
-public final class Views {
+final class Views {
 
     private final DriverContext context;
     private final Map<Integer, Long> sizes;

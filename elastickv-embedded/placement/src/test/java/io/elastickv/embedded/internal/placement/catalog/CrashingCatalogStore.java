@@ -2,7 +2,7 @@ package io.elastickv.embedded.internal.placement.catalog;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.placement.driver.step.Steps;
+import io.elastickv.embedded.internal.placement.driver.Steps;
 import io.elastickv.embedded.internal.placement.plan.model.Operation;
 import java.io.IOException;
 import java.io.UncheckedIOException;

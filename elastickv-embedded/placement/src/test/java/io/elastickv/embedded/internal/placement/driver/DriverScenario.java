@@ -3,7 +3,6 @@ package io.elastickv.embedded.internal.placement.driver;
 import io.elastickv.embedded.internal.placement.catalog.CatalogEdit;
 import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
-import io.elastickv.embedded.internal.placement.driver.step.Steps;
 import io.elastickv.embedded.internal.placement.plan.model.Operation;
 
 /**

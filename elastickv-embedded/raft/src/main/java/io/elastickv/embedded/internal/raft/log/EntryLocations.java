@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.raft.log;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.Varints;
-import io.elastickv.embedded.internal.raft.log.format.LogFormat;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 

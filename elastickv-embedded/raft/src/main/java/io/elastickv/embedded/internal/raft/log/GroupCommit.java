@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.raft.log;
 
-import io.elastickv.embedded.internal.raft.log.format.LogFormat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;

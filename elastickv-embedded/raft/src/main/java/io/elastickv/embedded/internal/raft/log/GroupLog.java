@@ -5,8 +5,6 @@ import io.elastickv.embedded.internal.raft.core.model.EntryKind;
 import io.elastickv.embedded.internal.raft.core.model.HardState;
 import io.elastickv.embedded.internal.raft.core.model.LogEntry;
 import io.elastickv.embedded.internal.raft.core.model.TermRun;
-import io.elastickv.embedded.internal.raft.log.error.EntriesGoneException;
-import io.elastickv.embedded.internal.raft.log.error.LogException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.raft.log;
 
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.log.LogBatch.NodeRecord;
-import io.elastickv.embedded.internal.raft.log.error.LogMisuseException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -3,7 +3,6 @@ package io.elastickv.embedded.internal.raft.log;
 import io.elastickv.embedded.internal.raft.core.model.EntryKind;
 import io.elastickv.embedded.internal.raft.core.model.HardState;
 import io.elastickv.embedded.internal.raft.core.model.LogEntry;
-import io.elastickv.embedded.internal.raft.log.format.LogFormat;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -173,7 +172,7 @@ public final class LogBatch {
     public static final class Base {
         public final long index;
         public final long term;
-        public boolean replacesAll;
+        boolean replacesAll;
 
         Base(long index, long term) {
             this.index = index;

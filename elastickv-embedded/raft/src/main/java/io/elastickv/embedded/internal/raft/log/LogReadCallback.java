@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.raft.log;
 
 import io.elastickv.embedded.internal.raft.core.model.LogEntry;
-import io.elastickv.embedded.internal.raft.log.error.EntriesGoneException;
 import java.util.List;
 
 /**

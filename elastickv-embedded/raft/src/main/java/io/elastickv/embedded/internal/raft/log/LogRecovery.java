@@ -2,12 +2,7 @@ package io.elastickv.embedded.internal.raft.log;
 
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
-import io.elastickv.embedded.internal.raft.log.error.LogCorruptException;
-import io.elastickv.embedded.internal.raft.log.error.LogIoException;
-import io.elastickv.embedded.internal.raft.log.format.FileWindow;
-import io.elastickv.embedded.internal.raft.log.format.FrameScanner;
-import io.elastickv.embedded.internal.raft.log.format.LogFormat;
-import io.elastickv.embedded.internal.raft.log.format.LogFormat.SegmentHeader;
+import io.elastickv.embedded.internal.raft.log.LogFormat.SegmentHeader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

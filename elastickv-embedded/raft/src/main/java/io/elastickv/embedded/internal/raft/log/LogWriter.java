@@ -1,8 +1,6 @@
 package io.elastickv.embedded.internal.raft.log;
 
 import io.elastickv.embedded.internal.raft.log.LogBatch.NodeRecord;
-import io.elastickv.embedded.internal.raft.log.error.LogException;
-import io.elastickv.embedded.internal.raft.log.format.LogFormat;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;

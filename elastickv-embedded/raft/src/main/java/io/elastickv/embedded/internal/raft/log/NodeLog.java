@@ -1,11 +1,6 @@
 package io.elastickv.embedded.internal.raft.log;
 
 import io.elastickv.embedded.internal.raft.log.LogBatch.NodeRecord;
-import io.elastickv.embedded.internal.raft.log.error.LogClosedException;
-import io.elastickv.embedded.internal.raft.log.error.LogCorruptException;
-import io.elastickv.embedded.internal.raft.log.error.LogFormatException;
-import io.elastickv.embedded.internal.raft.log.error.LogIoException;
-import io.elastickv.embedded.internal.raft.log.format.LogFormat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.raft.log;
 
 import io.elastickv.embedded.internal.files.NodeFiles;
-import io.elastickv.embedded.internal.raft.log.format.LogFormat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,10 +2,7 @@ package io.elastickv.embedded.internal.raft.log;
 
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
-import io.elastickv.embedded.internal.raft.log.error.LogCorruptException;
-import io.elastickv.embedded.internal.raft.log.error.LogIoException;
-import io.elastickv.embedded.internal.raft.log.format.LogFormat;
-import io.elastickv.embedded.internal.raft.log.format.LogFormat.SegmentHeader;
+import io.elastickv.embedded.internal.raft.log.LogFormat.SegmentHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -38,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * time. At startup, that thread runs the log's recovery. Afterwards, it is the thread with the right to write to the
  * log (the {@link WriterRole}).
  */
-public final class SegmentFiles {
+final class SegmentFiles {
 
     private static final Logger LOG = LoggerFactory.getLogger(SegmentFiles.class);
     private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(256 << 10).asReadOnlyBuffer();

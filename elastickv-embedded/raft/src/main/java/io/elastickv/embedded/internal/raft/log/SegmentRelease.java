@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.raft.log;
 
 import io.elastickv.embedded.internal.raft.log.LogBatch.NodeRecord;
-import io.elastickv.embedded.internal.raft.log.format.LogFormat;
 import java.util.List;
 
 /**

@@ -8,7 +8,6 @@ import io.elastickv.embedded.internal.raft.core.model.EntryKind;
 import io.elastickv.embedded.internal.raft.core.model.HardState;
 import io.elastickv.embedded.internal.raft.core.model.LogEntry;
 import io.elastickv.embedded.internal.raft.core.model.TermRun;
-import io.elastickv.embedded.internal.raft.log.error.LogClosedException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.command.TransactionCommand.Part;
 import io.elastickv.embedded.internal.command.TransactionResult;
 import io.elastickv.embedded.internal.command.field.TransactionId;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
+import io.elastickv.embedded.internal.transaction.draft.SlotBatches;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;

@@ -12,6 +12,7 @@ import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.query.KeyLockQuery;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
+import io.elastickv.embedded.internal.transaction.draft.SlotBatches;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.servicestate.KeyRanges;
 import io.elastickv.embedded.internal.transaction.draft.KeyIntervals;
 import io.elastickv.embedded.internal.transaction.draft.RangeReads;
+import io.elastickv.embedded.internal.transaction.draft.SlotBatches;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

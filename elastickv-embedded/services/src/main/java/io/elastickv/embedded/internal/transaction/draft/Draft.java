@@ -12,7 +12,6 @@ import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
-import io.elastickv.embedded.internal.transaction.commit.SlotBatches;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -98,13 +97,13 @@ public final class Draft {
      * Null until the first range is read. From then on, every write is added immediately, even if the transaction code
      * that made the write has not returned yet.
      */
-    public @Nullable RangeOverlay overlay;
+    private @Nullable RangeOverlay overlay;
 
     /** Whether every call that has written a key may commit although the memory of a node is full. */
-    public boolean allowedOnFullNode = true;
+    boolean allowedOnFullNode = true;
 
     /** Whether every call that has written a key may at least use the reserve of a full node. */
-    public boolean mayUseReserve = true;
+    boolean mayUseReserve = true;
 
     /** The keys whose latest value a Redis client has written, and that the commit marks as evictable. */
     public final Set<Bytes> markedKeys = new LinkedHashSet<>();
@@ -258,5 +257,24 @@ public final class Draft {
             }
         }
         return needed;
+    }
+
+    /** Returns the view for range reads, or null if no range has been read. */
+    public @Nullable RangeOverlay overlay() {
+        return overlay;
+    }
+
+    /** Creates the view for range reads from the writes so far. */
+    public RangeOverlay createOverlay() {
+        RangeOverlay created = new RangeOverlay(reads);
+        writtenKeys().forEach(key -> created.update(key, latestWrite(key)));
+        overlay = created;
+        return created;
+    }
+
+    /** Records what a call that has written keys may do on a full node. */
+    public void restrict(boolean callAllowedOnFullNode, boolean callMayUseReserve) {
+        allowedOnFullNode &= callAllowedOnFullNode;
+        mayUseReserve &= callMayUseReserve || callAllowedOnFullNode;
     }
 }

@@ -9,7 +9,7 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.collection.Head;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.common.Futures;
-import io.elastickv.embedded.internal.routing.admission.Growth;
+import io.elastickv.embedded.internal.routing.Growth;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -25,12 +25,17 @@ public sealed interface RecordedRead permits RecordedRead.OfKey, RangeReads {
         public final int valueLength;
 
         /** The entry, or null if the key was absent. The entry's value is empty until it has been fetched. */
-        public @Nullable StoredValue value;
+        @Nullable
+        StoredValue value;
 
         public OfKey(byte[] key, @Nullable StoredValue value, int valueLength) {
             this.key = key;
             this.value = value;
             this.valueLength = valueLength;
+        }
+
+        public @Nullable StoredValue value() {
+            return value;
         }
 
         /** Returns false if the key exists and only its metadata has been fetched. */

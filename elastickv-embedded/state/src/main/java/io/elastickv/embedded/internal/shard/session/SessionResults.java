@@ -39,14 +39,14 @@ public final class SessionResults {
      */
     final int period;
 
-    public long lastUseMillis;
+    long lastUseMillis;
     /**
      * The lowest sequence number whose result may still be retained. The results of smaller sequence numbers have been
      * discarded.
      */
-    public long floor;
+    long floor;
     /** The largest sequence number seen. */
-    public long last;
+    long last;
 
     /** Each element is a {@link CommandResult}, a {@link WithValues} or null. */
     private @Nullable Object[] ring;
@@ -178,5 +178,17 @@ public final class SessionResults {
             other[(int) s & (length - 1)] = ring[indexOf(s)];
         }
         ring = other;
+    }
+
+    public long lastUseMillis() {
+        return lastUseMillis;
+    }
+
+    public long floor() {
+        return floor;
+    }
+
+    public long last() {
+        return last;
     }
 }

@@ -1,0 +1,108 @@
+package io.elastickv.cli.internal;
+
+import io.elastickv.api.BackupInfo;
+import io.elastickv.api.Backups;
+import io.elastickv.api.ImportMode;
+import io.elastickv.api.ImportResult;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The client commands that export and import backups of the whole cluster. */
+final class BackupCommands {
+
+    private BackupCommands() {}
+
+    private static Consumer<Backups.Progress> progress(ToolSession session) {
+        ProgressLines lines = session.progress();
+        return progress -> lines.report(
+                Figures.word(progress.stage()),
+                (int) (progress.fraction() * 100) + "%, " + progress.entries() + " entries");
+    }
+
+    /** The {@code --within} option, which limits the duration of an export or import. */
+    private static final class Within {
+
+        @Option(
+                names = "--within",
+                paramLabel = "DURATION",
+                defaultValue = "1h",
+                description = "The time limit for the command, such as 30s or 1h. Default: ${DEFAULT-VALUE}")
+        private Duration duration = Duration.ofHours(1);
+    }
+
+    @Command(
+            name = "export",
+            mixinStandardHelpOptions = true,
+            description = "Writes a consistent snapshot of the whole cluster to a new file on this machine.")
+    static final class Export implements Callable<Integer> {
+
+        private final ToolSession session;
+
+        @Parameters(index = "0", paramLabel = "FILE")
+        private Path file = Path.of("");
+
+        @Mixin
+        private Within within = new Within();
+
+        Export(ToolSession session) {
+            this.session = session;
+        }
+
+        @Override
+        public Integer call() {
+            BackupInfo info = session.backups().exportTo(file, within.duration, progress(session));
+            session.output()
+                    .result(
+                            info,
+                            "exported " + info.entries() + " entries of " + info.shards() + " shards, " + info.bytes()
+                                    + " bytes, as of " + info.takenAt());
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "import",
+            mixinStandardHelpOptions = true,
+            description = "Verifies a backup and writes its keys to the cluster. Expired keys are skipped.")
+    static final class Import implements Callable<Integer> {
+
+        private final ToolSession session;
+
+        @Parameters(index = "0", paramLabel = "FILE")
+        private Path file = Path.of("");
+
+        @Option(
+                names = "--over-existing",
+                description = "Overwrites keys that already exist. Without this option, the cluster must be empty.")
+        private boolean overExisting;
+
+        @Mixin
+        private Within within = new Within();
+
+        Import(ToolSession session) {
+            this.session = session;
+        }
+
+        @Override
+        public Integer call() {
+            ImportResult result = session.backups()
+                    .importFrom(
+                            file,
+                            overExisting ? ImportMode.OVER_EXISTING : ImportMode.INTO_EMPTY,
+                            within.duration,
+                            progress(session));
+            session.output()
+                    .result(
+                            result,
+                            "imported " + result.restored() + " entries as of "
+                                    + result.backup().takenAt() + ", " + result.expired() + " had expired");
+            return ExitCode.OK;
+        }
+    }
+}

@@ -1,0 +1,216 @@
+package io.elastickv.cli.internal;
+
+import io.elastickv.api.Automation;
+import io.elastickv.api.PlanInfo;
+import io.elastickv.api.PlannedOperation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** The client commands that inspect and change the placement of shards. */
+public final class PlacementCommands {
+
+    private PlacementCommands() {}
+
+    @Command(
+            name = "plan",
+            mixinStandardHelpOptions = true,
+            description = "Prints the placement operations that the cluster would start now and the operations that"
+                    + " it would skip, each with its reason. Changes nothing.")
+    static final class Plan implements Callable<Integer> {
+
+        private final ToolSession session;
+
+        Plan(ToolSession session) {
+            this.session = session;
+        }
+
+        @Override
+        public Integer call() {
+            PlanInfo plan = session.cluster().plan(session.timeout());
+            session.output().result(plan, lines(plan).toArray());
+            return ExitCode.OK;
+        }
+
+        private static List<String> lines(PlanInfo plan) {
+            List<String> lines = new ArrayList<>();
+            lines.add(plan.summary() + "; automation " + Figures.word(plan.automation()));
+            if (plan.operations().isEmpty()) {
+                lines.add("nothing to do");
+            }
+            for (PlannedOperation operation : plan.operations()) {
+                lines.add("do    " + operation.what());
+                lines.add("      because " + operation.reason());
+            }
+            for (PlanInfo.NotDone skipped : plan.notDone()) {
+                String others = skipped.count() > 1 ? " and " + (skipped.count() - 1) + " more" : "";
+                String rule = skipped.rule().toLowerCase(Locale.ROOT).replace('_', ' ');
+                lines.add("leave " + skipped.subject() + others + " (" + rule + "): " + skipped.reason());
+            }
+            return lines;
+        }
+    }
+
+    @Command(
+            name = "split",
+            mixinStandardHelpOptions = true,
+            description = "Splits a shard in place. A new shard takes over SLOT and all higher slots of SHARD.")
+    static final class Split implements Callable<Integer> {
+
+        private final ToolSession session;
+
+        @Parameters(index = "0", paramLabel = "SHARD")
+        private int shard;
+
+        @Parameters(index = "1", paramLabel = "SLOT")
+        private int slot;
+
+        @Mixin
+        private Waiting waiting = new Waiting();
+
+        Split(ToolSession session) {
+            this.session = session;
+        }
+
+        @Override
+        public Integer call() {
+            int child = session.admin().splitShard(shard, slot, waiting.atMost());
+            session.output()
+                    .result(
+                            Json.of("shard", shard).and("newShard", child).and("firstSlot", slot),
+                            "shard " + child + " has the slots of shard " + shard + " from " + slot + " on");
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "merge",
+            mixinStandardHelpOptions = true,
+            description = "Merges a shard with the shard that owns the next higher slots.")
+    static final class Merge implements Callable<Integer> {
+
+        private final ToolSession session;
+
+        @Parameters(index = "0", paramLabel = "SHARD")
+        private int shard;
+
+        @Mixin
+        private Waiting waiting = new Waiting();
+
+        Merge(ToolSession session) {
+            this.session = session;
+        }
+
+        @Override
+        public Integer call() {
+            session.admin().mergeShards(shard, waiting.atMost());
+            session.output()
+                    .result(
+                            Json.of("shard", shard),
+                            "shard " + shard
+                                    + " was merged with the shard that owned the next higher slots, and now owns"
+                                    + " those slots too");
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "move",
+            mixinStandardHelpOptions = true,
+            description = "Moves a replica of a shard from one member to another.")
+    static final class Move implements Callable<Integer> {
+
+        private final ToolSession session;
+
+        @Parameters(index = "0", paramLabel = "SHARD")
+        private int shard;
+
+        @Parameters(index = "1", paramLabel = "FROM")
+        private String from = "";
+
+        @Parameters(index = "2", paramLabel = "TO")
+        private String to = "";
+
+        @Mixin
+        private Waiting waiting = new Waiting();
+
+        Move(ToolSession session) {
+            this.session = session;
+        }
+
+        @Override
+        public Integer call() {
+            session.admin().moveReplica(shard, from, to, waiting.atMost());
+            session.output()
+                    .result(
+                            Json.of("shard", shard).and("from", from).and("to", to),
+                            "shard " + shard + " has a replica on " + to + " in place of that on " + from);
+            return ExitCode.OK;
+        }
+    }
+
+    /** The arguments that {@code rebalance} accepts. */
+    public enum Rebalancing {
+        ON(Automation.ALL),
+        REPAIRS(Automation.REPAIRS),
+        OFF(Automation.OFF);
+
+        private final Automation automation;
+
+        Rebalancing(Automation automation) {
+            this.automation = automation;
+        }
+    }
+
+    @Command(
+            name = "rebalance",
+            mixinStandardHelpOptions = true,
+            description = "Sets which placement operations the cluster starts automatically: all operations (on), "
+                    + "only the operations that keep data safe (repairs), or none (off).")
+    static final class Rebalance implements Callable<Integer> {
+
+        private final ToolSession session;
+
+        @Parameters(index = "0", paramLabel = "on|repairs|off")
+        private Rebalancing choice = Rebalancing.ON;
+
+        Rebalance(ToolSession session) {
+            this.session = session;
+        }
+
+        @Override
+        public Integer call() {
+            session.admin().setAutomation(choice.automation, session.timeout());
+            session.output()
+                    .result(Json.of("automation", choice.automation), "automation " + Figures.word(choice.automation));
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "replication",
+            mixinStandardHelpOptions = true,
+            description = "Sets the number of replicas of each shard. Replicas are added or removed in the background.")
+    static final class Replication implements Callable<Integer> {
+
+        private final ToolSession session;
+
+        @Parameters(index = "0", paramLabel = "N")
+        private int replicas;
+
+        Replication(ToolSession session) {
+            this.session = session;
+        }
+
+        @Override
+        public Integer call() {
+            session.admin().setReplicationFactor(replicas, session.timeout());
+            session.output().result(Json.of("replicationFactor", replicas), "replication factor " + replicas);
+            return ExitCode.OK;
+        }
+    }
+}

@@ -1,0 +1,75 @@
+package io.elastickv.cli.internal;
+
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** The client commands that add and remove replicas of a shard. */
+final class ReplicaCommands {
+
+    private ReplicaCommands() {}
+
+    @Command(
+            name = "add-replica",
+            mixinStandardHelpOptions = true,
+            description = "Adds a replica of a shard on a member, and waits until the replica has caught up and "
+                    + "become a voter.")
+    static final class Add implements Callable<Integer> {
+
+        private final ToolSession session;
+
+        @Parameters(index = "0", paramLabel = "SHARD")
+        private int shard;
+
+        @Parameters(index = "1", paramLabel = "NODE")
+        private String node = "";
+
+        @Mixin
+        private Waiting waiting = new Waiting();
+
+        Add(ToolSession session) {
+            this.session = session;
+        }
+
+        @Override
+        public Integer call() {
+            session.admin().addReplica(shard, node, waiting.atMost());
+            session.output()
+                    .result(Json.of("shard", shard).and("added", node), "shard " + shard + " has a replica on " + node);
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
+            name = "remove-replica",
+            mixinStandardHelpOptions = true,
+            description = "Removes a member's replica from a shard. The member deletes the replica's data.")
+    static final class Remove implements Callable<Integer> {
+
+        private final ToolSession session;
+
+        @Parameters(index = "0", paramLabel = "SHARD")
+        private int shard;
+
+        @Parameters(index = "1", paramLabel = "NODE")
+        private String node = "";
+
+        @Mixin
+        private Waiting waiting = new Waiting();
+
+        Remove(ToolSession session) {
+            this.session = session;
+        }
+
+        @Override
+        public Integer call() {
+            session.admin().removeReplica(shard, node, waiting.atMost());
+            session.output()
+                    .result(
+                            Json.of("shard", shard).and("removed", node),
+                            "shard " + shard + " has no replica on " + node);
+            return ExitCode.OK;
+        }
+    }
+}

@@ -1,0 +1,223 @@
+package io.elastickv.cli.internal;
+
+import io.elastickv.api.ClusterLoads;
+import io.elastickv.api.ClusterView;
+import io.elastickv.api.ElastickvException;
+import io.elastickv.api.NodeInfo;
+import io.elastickv.api.NodeLoadInfo;
+import io.elastickv.api.OperationInfo;
+import io.elastickv.api.ReplicaInfo;
+import io.elastickv.api.ShardInfo;
+import io.elastickv.api.ShardLoadInfo;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Prints the nodes and shards with their loads, and the recent placement operations. */
+@Command(
+        name = "status",
+        mixinStandardHelpOptions = true,
+        description = "Prints the nodes, the shards and the recent placement operations. The LOAD column shows "
+                + "a node's load as a multiple of the mean load of all nodes.")
+final class StatusCommand implements Callable<Integer> {
+
+    private final ToolSession session;
+
+    @Option(
+            names = "--replicas",
+            description = "Also prints, for each replica, the last log index that matches the leader's log and the "
+                    + "number of committed entries that the replica is missing.")
+    private boolean replicas;
+
+    @Option(
+            names = "--operations",
+            paramLabel = "N",
+            defaultValue = "10",
+            description = "The number of finished operations to print. Running operations are always printed. "
+                    + "Default: ${DEFAULT-VALUE}")
+    private int operations = 10;
+
+    StatusCommand(ToolSession session) {
+        this.session = session;
+    }
+
+    @Override
+    public Integer call() {
+        ClusterView cluster = session.cluster();
+        ClusterLoads loads = loads(cluster);
+        List<OperationInfo> shown = shown(cluster.operations(), operations);
+        Output output = session.output();
+        if (output.isJson()) {
+            Json status = Json.of("clusterId", cluster.clusterId())
+                    .and("replicationFactor", cluster.replicationFactor())
+                    .and("automation", cluster.automation())
+                    .and("localNode", cluster.localNode())
+                    .and("nodes", cluster.nodes())
+                    .and("shards", cluster.shards())
+                    .and("loads", loads)
+                    .and("operations", shown);
+            if (replicas) {
+                status.and(
+                        "replicas",
+                        cluster.shards().stream()
+                                .map(shard -> Json.of("shard", shard.id()).and("replicas", replicasOf(shard, cluster)))
+                                .toList());
+            }
+            output.json(status);
+            return ExitCode.OK;
+        }
+        output.text("cluster " + cluster.clusterId() + ", replication factor " + cluster.replicationFactor()
+                + ", automation " + Figures.word(cluster.automation()));
+        output.text("", nodes(cluster, loads), "", shards(cluster, loads));
+        if (replicas) {
+            output.text("", replicas(cluster));
+        }
+        if (!shown.isEmpty()) {
+            output.text("", Figures.operations(shown, Instant.now()));
+        }
+        return ExitCode.OK;
+    }
+
+    private @Nullable ClusterLoads loads(ClusterView cluster) {
+        try {
+            return cluster.loads(session.timeout());
+        } catch (ElastickvException e) {
+            session.output().warning("the load figures are unavailable: " + CommandLines.firstLine(e));
+            return null;
+        }
+    }
+
+    /** Returns all running operations and the last {@code ended} finished operations. */
+    static List<OperationInfo> shown(List<OperationInfo> all, int ended) {
+        long left = all.stream().filter(operation -> !operation.isRunning()).count() - ended;
+        List<OperationInfo> shown = new ArrayList<>();
+        for (OperationInfo operation : all) {
+            if (operation.isRunning() || --left < 0) {
+                shown.add(operation);
+            }
+        }
+        return shown;
+    }
+
+    static TextTable nodes(ClusterView cluster, @Nullable ClusterLoads loads) {
+        TextTable table = new TextTable(
+                "NODE",
+                "ADDRESS",
+                "KIND",
+                "STATE",
+                "ZONE",
+                "LIFECYCLE",
+                "LEADERS",
+                "REPLICAS",
+                "OPS/S",
+                "LOAD",
+                "DATA",
+                "FREE",
+                "REDIS");
+        for (NodeInfo node : cluster.nodes()) {
+            Optional<NodeLoadInfo> load = loads == null ? Optional.empty() : loads.node(node.name());
+            String redis = Stream.of("redis.address", "redis.tls-address", "redis.standalone-address")
+                    .flatMap(name -> Stream.ofNullable(node.attributes().get(name)))
+                    .findFirst()
+                    .orElse("");
+            table.row(
+                    node.name().equals(cluster.localNode()) ? node.name() + " (this client)" : node.name(),
+                    node.address(),
+                    node.member()
+                            ? "member"
+                            : node.lifecycle() == NodeInfo.Lifecycle.JOINING ? "learner" : "storageless",
+                    Figures.word(node.state()),
+                    node.zone().isEmpty() ? "-" : node.zone(),
+                    node.member() ? Figures.word(node.lifecycle()) : "-",
+                    load.map(each -> Integer.toString(each.leaders())).orElse("-"),
+                    load.map(each -> Integer.toString(each.replicas())).orElse("-"),
+                    load.map(each -> Figures.count(each.opsPerSecond())).orElse("-"),
+                    load.map(each -> String.format(Locale.ROOT, "%.2f", each.load()))
+                            .orElse("-"),
+                    load.map(each -> Figures.bytes(each.storedBytes())).orElse("-"),
+                    load.map(each -> Figures.bytes(each.freeBytes())).orElse("-"),
+                    redis.isEmpty() ? "-" : redis);
+        }
+        return table;
+    }
+
+    static TextTable shards(ClusterView cluster, @Nullable ClusterLoads loads) {
+        TextTable table = new TextTable(
+                "SHARD",
+                "SLOTS",
+                "EPOCH",
+                "STATE",
+                "LEADER",
+                "REPLICAS",
+                "SIZE",
+                "ENTRIES",
+                "OPS/S",
+                "READS/S",
+                "WRITES/S",
+                "HOT KEYS");
+        for (ShardInfo shard : cluster.shards()) {
+            Optional<ShardLoadInfo> load = loads == null ? Optional.empty() : loads.shard(shard.id());
+            table.row(
+                    Integer.toString(shard.id()),
+                    Figures.slots(shard.slots()),
+                    Long.toString(shard.epoch()),
+                    Figures.word(shard.state()),
+                    shard.leader().orElse("none"),
+                    String.join(" ", shard.replicas()),
+                    load.map(each -> Figures.bytes(each.sizeBytes())).orElse("-"),
+                    load.map(each -> Long.toString(each.entries())).orElse("-"),
+                    load.map(each -> Figures.count(each.opsPerSecond())).orElse("-"),
+                    load.map(each -> Figures.count(each.readsPerSecond())).orElse("-"),
+                    load.map(each -> Figures.count(each.writesPerSecond())).orElse("-"),
+                    load.map(StatusCommand::hotKeys).orElse(""));
+        }
+        return table;
+    }
+
+    static String hotKeys(ShardLoadInfo load) {
+        List<String> texts = new ArrayList<>();
+        load.hotKeys().stream()
+                .limit(2)
+                .forEach(key -> texts.add(ClientArguments.printable(key.key()) + " "
+                        + Math.round(key.shareOfSlot() * 100) + "% of slot " + key.slot()
+                        + (key.relieved() ? " (relieved)" : "")));
+        return String.join(", ", texts);
+    }
+
+    /** Returns the replicas as the shard's leader sees them, or an empty list if no leader answers. */
+    private List<ReplicaInfo> replicasOf(ShardInfo shard, ClusterView cluster) {
+        try {
+            return shard.leader().isPresent() ? cluster.replicas(shard.id(), session.timeout()) : List.of();
+        } catch (ElastickvException e) {
+            session.output().warning(CommandLines.firstLine(e));
+            return List.of();
+        }
+    }
+
+    private TextTable replicas(ClusterView cluster) {
+        TextTable table = new TextTable("SHARD", "TERM", "REPLICA", "KIND", "MATCH", "LAG");
+        for (ShardInfo shard : cluster.shards()) {
+            List<ReplicaInfo> known = replicasOf(shard, cluster);
+            String term = Long.toString(shard.term());
+            String id = Integer.toString(shard.id());
+            if (known.isEmpty()) {
+                shard.replicas().forEach(name -> table.row(id, term, name, "voter", "?", "?"));
+            }
+            known.forEach(replica -> table.row(
+                    id,
+                    term,
+                    replica.node(),
+                    replica.leader() ? "leader" : replica.voter() ? "voter" : "learner",
+                    Long.toString(replica.matchIndex()),
+                    Long.toString(replica.lag())));
+        }
+        return table;
+    }
+}

@@ -1,0 +1,287 @@
+package io.elastickv.embedded.internal.placement.driver;
+
+import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.placement.catalog.CatalogEdit;
+import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
+import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
+import io.elastickv.embedded.internal.placement.catalog.Phase;
+import io.elastickv.embedded.internal.placement.catalog.Tombstone;
+import io.elastickv.embedded.internal.placement.plan.model.Operation;
+import io.elastickv.embedded.internal.placement.plan.model.RelievedKey;
+import java.util.List;
+
+/**
+ * The steps that merge two shards with adjacent slot ranges. All slots move from the source shard to the target shard.
+ * The source shard is the shard with the higher slots. The code calls the source {@code right} and the target
+ * {@code left}.
+ *
+ * <p>A merge moves the slots one chunk (a range of slots) at a time, starting at the boundary between the two shards.
+ * Each chunk takes three steps. First, the source shard stops serving the chunk. Second, the target shard takes over
+ * the chunk and its data. Third, the source shard deletes its copy of the data.
+ *
+ * <p>A merge can be aborted only between two chunks of slots, when both shards are consistent. In the middle of a
+ * chunk's move, neither shard serves the chunk, so an abort would leave those slots unavailable. The move must
+ * therefore finish if the source shard may already have stopped serving the chunk.
+ *
+ * <p>When a merge has moved all slots out of the source shard, the empty shard is removed from the cluster's metadata.
+ * Its replicas are deleted afterwards.
+ */
+final class MergeSteps implements Steps {
+
+    @Override
+    public CatalogOperation.At begin(Operation operation, CatalogEdit edit, long now) {
+        return CatalogOperation.At.first(Phase.MEASURE, now);
+    }
+
+    @Override
+    public StepResult step(CatalogOperation operation, DriverContext context, StepAttempt attempt) {
+        Operation.MergeShards merge = (Operation.MergeShards) operation.operation();
+        CatalogShard left = context.catalog().group(merge.shard());
+        CatalogShard right = context.catalog().group(merge.right());
+        if (left == null) {
+            return StepResult.failed("there is no shard " + merge.shard(), edit -> {});
+        }
+        return switch (operation.at().phase()) {
+            case MEASURE -> right == null ? StepResult.STAY : measure(operation, left, right, context, attempt);
+            case GIVE -> right == null ? StepResult.STAY : give(operation, left, right, context, attempt);
+            case ABSORB -> right == null ? StepResult.STAY : absorb(operation, left, right, context, attempt);
+            case DROP -> drop(operation, merge, context, attempt);
+            default -> delete(merge, context, attempt);
+        };
+    }
+
+    @Override
+    public StepResult abort(CatalogOperation operation, DriverContext context, StepAttempt attempt, String why) {
+        Operation.MergeShards merge = (Operation.MergeShards) operation.operation();
+        CatalogShard right = context.catalog().group(merge.right());
+        return switch (operation.at().phase()) {
+            case MEASURE -> aborted(operation, merge, context, why);
+            case GIVE -> {
+                CatalogShard whole =
+                        right == null ? null : Steps.fence(right, operation.at().epoch(), context);
+                yield whole == null ? StepResult.STAY : aborted(operation, merge, whole, context, why);
+            }
+            // The merge cannot be aborted in these phases, because the source shard has already stopped serving some
+            // slots. Two things must still happen: the target shard must take over those slots, and the source shard
+            // must delete its copy of their data. No other operation would do this work.
+            case ABSORB, DROP -> StepResult.STAY;
+            default ->
+                StepResult.done(
+                        "all slots are merged, but some replicas of shard " + merge.right()
+                                + " have not been deleted yet: " + why,
+                        edit -> merged(edit, merge, context));
+        };
+    }
+
+    @Override
+    public StepResult giveWay(CatalogOperation operation, DriverContext context, StepAttempt attempt, String why) {
+        boolean inTheWay = operation.at().phase() == Phase.MEASURE && context.awaitsHandOver(operation.operation());
+        return inTheWay ? abort(operation, context, attempt, why) : StepResult.STAY;
+    }
+
+    @Override
+    public boolean isHalfDone(CatalogOperation operation) {
+        Phase phase = operation.at().phase();
+        return operation.at().number() > 1 && (phase == Phase.MEASURE || phase == Phase.GIVE);
+    }
+
+    private StepResult aborted(
+            CatalogOperation operation, Operation.MergeShards merge, DriverContext context, String why) {
+        return isHalfDone(operation)
+                ? StepResult.failed(
+                        "only some slots are merged, and the remaining slots stay in the right shard: " + why,
+                        edit -> stampBoth(edit, merge, context.now()))
+                : StepResult.undone(why, edit -> stampBoth(edit, merge, context.now()));
+    }
+
+    private StepResult aborted(
+            CatalogOperation operation,
+            Operation.MergeShards merge,
+            CatalogShard right,
+            DriverContext context,
+            String why) {
+        StepResult end = aborted(operation, merge, context, why);
+        return new StepResult(end.next(), end.outcome(), end.why(), edit -> {
+            edit.put(right);
+            end.change().accept(edit);
+        });
+    }
+
+    private static void stampBoth(CatalogEdit edit, Operation.MergeShards merge, long now) {
+        Steps.stampFailure(edit, merge.shard(), now);
+        Steps.stampFailure(edit, merge.right(), now);
+    }
+
+    private StepResult measure(
+            CatalogOperation operation,
+            CatalogShard left,
+            CatalogShard right,
+            DriverContext context,
+            StepAttempt attempt) {
+        Operation.MergeShards merge = (Operation.MergeShards) operation.operation();
+        Ownership owned = context.actions().ownership(right.id());
+        if (owned == null) {
+            attempt.recordAnswer(Answer.noLeader("shard " + right.id() + " does not answer"), context.now());
+            return StepResult.STAY;
+        }
+        Ownership.Given given = owned.given();
+        if (given != null && given.epoch() <= right.epoch()) {
+            // The source shard still stores the data of slots that it handed over in an earlier merge. That merge moved
+            // those slots successfully, but was aborted before it deleted the old copy. The cluster's metadata already
+            // lists another shard as their owner, so delete the copy now.
+            attempt.recordAnswer(context.actions().drop(right.id(), given.epoch()), context.now());
+            return StepResult.STAY;
+        }
+        if (given != null) {
+            // A previous placement driver has already made the merge's source shard stop serving some slots. No shard
+            // serves those slots at the moment, so the next step must make the target shard take them over.
+            boolean fits = given.to() == left.id()
+                    && given.slots().first() == right.slots().first();
+            return fits
+                    ? StepResult.to(
+                            operation.at().then(Phase.ABSORB, context.now()).moving(given.epoch(), given.slots()))
+                    : StepResult.STAY;
+        }
+        Actions.Measure measured =
+                context.actions().measure(right.id(), right.slots().first());
+        Answer answer = attempt.recordAnswer(measured.answer(), context.now());
+        return switch (answer.state()) {
+            case DONE -> {
+                int last = Math.min(measured.last(), right.slots().last());
+                SlotRange piece = new SlotRange(right.slots().first(), last);
+                long epoch = Math.max(left.epoch(), right.epoch()) + 1;
+                yield StepResult.to(
+                        operation.at().then(Phase.GIVE, context.now()).moving(epoch, piece));
+            }
+            case REFUSED -> aborted(operation, merge, context, answer.text());
+            default -> StepResult.STAY;
+        };
+    }
+
+    private StepResult give(
+            CatalogOperation operation,
+            CatalogShard left,
+            CatalogShard right,
+            DriverContext context,
+            StepAttempt attempt) {
+        CatalogOperation.At at = operation.at();
+        Answer answer = attempt.recordAnswer(
+                context.actions().give(right.id(), right.epoch(), at.epoch(), piece(at), left.id()), context.now());
+        if (answer.state() == Answer.State.LATER) {
+            return StepResult.STAY;
+        }
+        Ownership owned = context.actions().ownership(right.id());
+        if (owned == null) {
+            return StepResult.STAY;
+        }
+        if (new Ownership.Given(at.epoch(), piece(at), left.id()).equals(owned.given())) {
+            return StepResult.to(at.then(Phase.ABSORB, context.now()).moving(at.epoch(), piece(at)));
+        }
+        CatalogShard whole = Steps.fenced(right, owned);
+        if (whole != null) {
+            Operation.MergeShards merge = (Operation.MergeShards) operation.operation();
+            return aborted(operation, merge, whole, context, Steps.whyFenced(operation));
+        }
+        return answer.state() == Answer.State.REFUSED
+                ? abort(operation, context, attempt, answer.text())
+                : StepResult.STAY;
+    }
+
+    private static StepResult absorb(
+            CatalogOperation operation,
+            CatalogShard left,
+            CatalogShard right,
+            DriverContext context,
+            StepAttempt attempt) {
+        CatalogOperation.At at = operation.at();
+        SlotRange piece = piece(at);
+        boolean isLast = piece.last() == right.slots().last();
+        Answer answer =
+                attempt.recordAnswer(context.actions().absorb(left.id(), right.id(), at.epoch(), piece), context.now());
+        if (!answer.isDone() && !hasAbsorbed(left, at.epoch(), piece, context)) {
+            return StepResult.STAY;
+        }
+        return StepResult.to(at.then(Phase.DROP, context.now()).moving(at.epoch(), piece), edit -> {
+            CatalogShard taking = left.owning(new SlotRange(left.slots().first(), piece.last()), at.epoch());
+            for (RelievedKey key : right.relieved()) {
+                taking = piece.contains(key.slot()) ? taking.relieving(key) : taking;
+            }
+            edit.put(taking);
+            if (isLast) {
+                edit.removeShard(right.id());
+                // The tombstone lists the nodes that must still delete their replica of the emptied shard. Put all
+                // nodes on the list, not only the current members of the shard's Raft group. A former member may have
+                // missed its removal from the group and still hold a replica. After the shard is deleted, no leader is
+                // left to tell that node.
+                edit.put(new Tombstone(
+                        right.id(), List.copyOf(context.catalog().nodes().keySet())));
+            } else {
+                edit.put(right.owning(
+                        new SlotRange(piece.last() + 1, right.slots().last()), at.epoch()));
+            }
+        });
+    }
+
+    /**
+     * Returns whether the target shard of the merge, {@code left}, already owns the slots in {@code piece}.
+     *
+     * <p>If the response to {@link Actions#absorb} was lost, a merge uses this method to find out whether the slots
+     * have moved. Repeating the request does not always work, because the request goes to the shard that gives up the
+     * slots. Once that shard's last slots have moved, the shard may no longer be reachable.
+     */
+    private static boolean hasAbsorbed(CatalogShard left, long epoch, SlotRange piece, DriverContext context) {
+        Ownership owned = context.actions().ownership(left.id());
+        return owned != null
+                && owned.epoch() >= epoch
+                && owned.slots().stream()
+                        .anyMatch(range -> range.contains(piece.first()) && range.contains(piece.last()));
+    }
+
+    private static StepResult drop(
+            CatalogOperation operation, Operation.MergeShards merge, DriverContext context, StepAttempt attempt) {
+        CatalogOperation.At at = operation.at();
+        boolean empty = context.catalog().group(merge.right()) == null;
+        if (!empty
+                && !attempt.recordAnswer(context.actions().drop(merge.right(), at.epoch()), context.now())
+                        .isDone()) {
+            return StepResult.STAY;
+        }
+        // If the merge has emptied the source shard, skip deleting the data of the last slots that moved. The next step
+        // deletes the whole shard anyway.
+        return StepResult.to(at.then(empty ? Phase.DELETE : Phase.MEASURE, context.now()));
+    }
+
+    private static StepResult delete(Operation.MergeShards merge, DriverContext context, StepAttempt attempt) {
+        Tombstone tombstone = context.catalog().tombstones().get(merge.right());
+        List<String> all = tombstone == null ? List.of() : tombstone.nodes();
+        List<String> up = all.stream().filter(context::isUp).toList();
+        if (!up.isEmpty()
+                && !attempt.recordAnswer(context.actions().removeShard(merge.right(), up), context.now())
+                        .isDone()) {
+            return StepResult.STAY;
+        }
+        // The tombstone lists the nodes that must still delete their replica of the shard that the merge has emptied.
+        // Nodes that are down stay on the list, so that their replicas are deleted when the nodes return.
+        List<String> left = all.stream().filter(node -> !up.contains(node)).toList();
+        return StepResult.done("", edit -> {
+            edit.put(new Tombstone(merge.right(), left));
+            merged(edit, merge, context);
+        });
+    }
+
+    private static void merged(CatalogEdit edit, Operation.MergeShards merge, DriverContext context) {
+        CatalogShard left = edit.group(merge.shard());
+        if (left != null) {
+            edit.put(left.with(left.stamps().merged(context.now())));
+        }
+    }
+
+    private static SlotRange piece(CatalogOperation.At at) {
+        SlotRange piece = at.piece();
+        if (piece == null) {
+            throw new IllegalStateException("the merge step has no slot range: " + at);
+        }
+        return piece;
+    }
+}

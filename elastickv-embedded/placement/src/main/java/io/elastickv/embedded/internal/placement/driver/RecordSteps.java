@@ -1,0 +1,72 @@
+package io.elastickv.embedded.internal.placement.driver;
+
+import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.placement.catalog.CatalogEdit;
+import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
+import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
+import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
+import io.elastickv.embedded.internal.placement.catalog.Phase;
+import io.elastickv.embedded.internal.placement.plan.model.NodeState;
+import io.elastickv.embedded.internal.placement.plan.model.Operation;
+import io.elastickv.embedded.internal.placement.plan.model.RelievedKey;
+
+/**
+ * The steps of the operations that change only the catalog (the cluster's metadata). There are three such operations:
+ *
+ * <ul>
+ *   <li>starting the special handling of a hot key
+ *   <li>ending that special handling
+ *   <li>removing a drained node from the cluster
+ * </ul>
+ */
+final class RecordSteps implements Steps {
+
+    @Override
+    public CatalogOperation.At begin(Operation operation, CatalogEdit edit, long now) {
+        return CatalogOperation.At.first(Phase.RECORD, now);
+    }
+
+    @Override
+    public StepResult step(CatalogOperation operation, DriverContext context, StepAttempt attempt) {
+        if (operation.operation() instanceof Operation.RelieveKey relieve) {
+            RelievedKey key = new RelievedKey(relieve.slot(), relieve.key());
+            return StepResult.done("", edit -> {
+                CatalogShard shard = edit.group(relieve.shard());
+                if (shard != null) {
+                    edit.put(shard.relieving(key));
+                }
+            });
+        }
+        if (operation.operation() instanceof Operation.EndRelief end) {
+            RelievedKey key = new RelievedKey(end.slot(), end.key());
+            return StepResult.done("", edit -> {
+                CatalogShard shard = edit.group(end.shard());
+                if (shard != null) {
+                    edit.put(shard.notRelieving(key));
+                }
+            });
+        }
+        return release((Operation.ReleaseNode) operation.operation(), context, attempt);
+    }
+
+    private static StepResult release(Operation.ReleaseNode release, DriverContext context, StepAttempt attempt) {
+        CatalogNode node = context.catalog().nodes().get(release.node());
+        if (node == null) {
+            return StepResult.done("", edit -> {});
+        }
+        if (node.lifecycle() != NodeState.Lifecycle.DRAINING) {
+            return StepResult.undone("the node is no longer draining", edit -> {});
+        }
+        String why = context.whyNotEmpty(release.node());
+        if (why != null) {
+            attempt.recordAnswer(Answer.later(why), context.now());
+            return StepResult.STAY;
+        }
+        return StepResult.done("", edit -> context.remove(release.node(), edit));
+    }
+
+    @Override
+    public StepResult abort(CatalogOperation operation, DriverContext context, StepAttempt attempt, String why) {
+        return StepResult.undone(why, edit -> {});
+    }
+}

@@ -1,5 +1,0 @@
-/** Encodes and decodes the frames in the files of the write-ahead log. */
-@NullMarked
-package io.elastickv.embedded.internal.raft.log.format;
-
-import org.jspecify.annotations.NullMarked;
