@@ -169,6 +169,9 @@ public final class ReservedKeys {
     }
 
     public static boolean startsWith(byte[] key, byte[] prefix) {
-        return key.length >= prefix.length && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
+        // Every operation tests several prefixes, and the first byte usually decides.
+        return key.length >= prefix.length
+                && (prefix.length == 0 || key[0] == prefix[0])
+                && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
     }
 }

@@ -55,6 +55,9 @@ public final class SessionStore {
     private final LinkedHashMap<Long, Session> sessions = new LinkedHashMap<>(16, 0.75f, true);
     private final ValueResults values = new ValueResults();
 
+    /** The last session in {@link #sessions}, or null if unknown. Consecutive commands usually share a session. */
+    private @Nullable Session newest;
+
     /**
      * The timestamp of the newest command among all sessions that have since been closed. The timestamp comes from the
      * Raft log. Sessions that another shard closed before passing slots to this shard are included.
@@ -89,13 +92,16 @@ public final class SessionStore {
     }
 
     boolean contains(long id) {
-        return sessions.containsKey(id);
+        return (newest != null && newest.id == id) || sessions.containsKey(id);
     }
 
     /** Returns the session and marks it as most recently used, or returns null if the session is unknown. */
     @Nullable
     Session use(long id) {
-        return sessions.get(id);
+        if (newest == null || newest.id != id) {
+            newest = sessions.get(id);
+        }
+        return newest;
     }
 
     /** Adds a session without results. */
@@ -111,6 +117,7 @@ public final class SessionStore {
     }
 
     private void put(Session session) {
+        newest = null;
         sessions.put(session.id, session);
         heapBytes += session.results.heapBytes();
     }
@@ -187,6 +194,7 @@ public final class SessionStore {
         closedElsewhere(session.results.lastUseMillis);
         heapBytes -= session.results.heapBytes();
         sessions.remove(session.id);
+        newest = null;
     }
 
     /**
@@ -212,6 +220,7 @@ public final class SessionStore {
         List<Session> byUse = new ArrayList<>(sessions.values());
         byUse.sort(Comparator.comparingLong(session -> session.results.lastUseMillis));
         sessions.clear();
+        newest = null;
         byUse.forEach(session -> sessions.put(session.id, session));
     }
 

@@ -311,18 +311,14 @@ final class ChronicleBucket implements Bucket {
      * null if the key is absent.
      */
     private @Nullable Object findValueOrHeader(byte[] key) {
-        byte[] entry = entries.get(key);
-        if (entry == null) {
-            return null;
-        }
-        boolean expires = (entry[0] & HAS_EXPIRY) != 0;
-        long version = (long) LONG.get(entry, VERSION_OFFSET);
-        long expiresAtMillis = expires ? (long) LONG.get(entry, EXPIRY_OFFSET) : 0;
-        int body = headerBytes(expires);
-        if ((entry[0] & IS_LARGE) == 0) {
-            return new StoredValue(Arrays.copyOfRange(entry, body, entry.length), version, expiresAtMillis);
-        }
-        int length = (int) INT.get(entry, body + Long.BYTES);
-        return new Header(new EntryInfo(version, expiresAtMillis, length), (long) LONG.get(entry, body));
+        return entries.read(key, (address, size) -> {
+            Header header = readHeader(address, size);
+            if ((OS.memory().readByte(address) & IS_LARGE) != 0) {
+                return header;
+            }
+            EntryInfo info = header.info();
+            byte[] value = ChronicleGeneration.copyOf(address + size - info.valueLength(), info.valueLength());
+            return new StoredValue(value, info.version(), info.expiresAtMillis());
+        });
     }
 }

@@ -6,6 +6,7 @@ import net.openhft.chronicle.core.OS;
 import net.openhft.chronicle.hash.Data;
 import net.openhft.chronicle.hash.impl.VanillaChronicleHash;
 import net.openhft.chronicle.hash.serialization.impl.ByteArrayDataAccess;
+import net.openhft.chronicle.hash.serialization.impl.ByteArraySizedReader;
 import net.openhft.chronicle.map.ChronicleMap;
 import net.openhft.chronicle.map.ChronicleMapBuilder;
 import net.openhft.chronicle.map.ExternalMapQueryContext;
@@ -121,6 +122,7 @@ final class ChronicleGeneration {
         long minBytes = segments * Math.max(MIN_TIER_BYTES, 4L * maxEntryBytes);
         return ChronicleMapBuilder.of(byte[].class, byte[].class)
                 .name("elastickv")
+                .keyReaderAndDataAccess(ByteArraySizedReader.INSTANCE, new ChronicleKeyAccess())
                 .valueReaderAndDataAccess(new ChronicleValueReader(), new ByteArrayDataAccess())
                 .entries(Math.max(size.entries(), size.entriesIn(minBytes) + 1))
                 .averageKeySize(size.keyBytes())
@@ -146,11 +148,6 @@ final class ChronicleGeneration {
 
     private byte @Nullable [] locate(byte[] key) {
         return map.getUsing(key, ChronicleValueReader.newLocation());
-    }
-
-    /** Returns a copy of the key's value, or null if there is no such key. */
-    byte @Nullable [] get(byte[] key) {
-        return map.get(key);
     }
 
     /** Writes an entry. Returns the result of {@code reader} for the replaced value, or null if the key is new. */

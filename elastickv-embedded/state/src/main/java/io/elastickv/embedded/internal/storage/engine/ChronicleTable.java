@@ -109,16 +109,6 @@ final class ChronicleTable {
         return found;
     }
 
-    /** Returns a copy of the key's value, or null if there is no such key. */
-    byte @Nullable [] get(byte[] key) {
-        Part part = partOf(key);
-        byte[] found = part.current == null ? null : part.current.get(key);
-        for (int i = 0; found == null && i < part.older.size(); i++) {
-            found = part.older.get(i).get(key);
-        }
-        return found;
-    }
-
     /** Writes an entry. Returns the result of {@code reader} for the replaced value, or null if the key is new. */
     <R> @Nullable R write(byte[] key, byte[] value, Reader<R> reader) {
         R old = writableMap(key).write(key, value, reader);

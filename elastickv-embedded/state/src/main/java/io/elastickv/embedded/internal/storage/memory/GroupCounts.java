@@ -193,7 +193,7 @@ final class GroupCounts {
 
     /** Returns the first slot, starting at {@code slot}, in which a group has a key, or {@link #NONE}. */
     int nextSlot(byte[] prefix, int slot) {
-        Group group = groups.get(new ByteKey(prefix));
+        Group group = groups.isEmpty() ? null : groups.get(new ByteKey(prefix));
         return group == null ? NONE : nextSlot(group, slot);
     }
 

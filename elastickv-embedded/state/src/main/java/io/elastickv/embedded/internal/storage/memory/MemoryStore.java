@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.storage.memory;
 
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.CaptureBound;
 import io.elastickv.embedded.internal.storage.ScanResult;
 import io.elastickv.embedded.internal.storage.ShardStore;
@@ -17,6 +18,7 @@ import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -399,8 +401,11 @@ public final class MemoryStore implements ShardStore {
 
     @Override
     public int nextSlot(int slot, byte[] prefix) {
-        byte[] group = GroupCounts.prefixOf(prefix);
-        return group == null ? table.next(slot) : table.groups.nextSlot(group, slot);
+        int length = ReservedKeys.groupLength(prefix);
+        // Every write looks for eviction marks with a complete group prefix, so that case must not copy the prefix.
+        return length == 0
+                ? table.next(slot)
+                : table.groups.nextSlot(length == prefix.length ? prefix : Arrays.copyOf(prefix, length), slot);
     }
 
     @Override

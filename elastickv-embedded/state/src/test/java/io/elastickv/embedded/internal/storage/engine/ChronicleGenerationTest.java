@@ -8,7 +8,10 @@ import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.SplittableRandom;
+import net.openhft.chronicle.bytes.BytesStore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -16,6 +19,22 @@ import org.junit.jupiter.api.condition.OS;
 class ChronicleGenerationTest {
 
     private static final TableSize SIZE = new TableSize(200, 4, 10_000);
+
+    @Test
+    void aKeyEqualsAStoredKeyOnlyIfEveryByteIsEqual() {
+        for (int length = 0; length <= 25; length++) {
+            byte[] stored = new byte[length + 3];
+            new SplittableRandom(length).nextBytes(stored);
+            byte[] key = Arrays.copyOfRange(stored, 3, stored.length);
+            var access = new ChronicleKeyAccess().getData(key);
+            assertThat(access.equivalent(BytesStore.wrap(stored), 3)).isTrue();
+            for (int i = 0; i < length; i++) {
+                key[i]++;
+                assertThat(access.equivalent(BytesStore.wrap(stored), 3)).isFalse();
+                key[i]--;
+            }
+        }
+    }
 
     @Test
     @EnabledOnOs(OS.LINUX)
