@@ -1,6 +1,7 @@
 package io.elastickv.embedded;
 
 import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeEnvironment;
 import io.elastickv.embedded.internal.node.disposable.RecordLookups;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
 import java.time.Duration;
@@ -13,6 +14,7 @@ final class DeploymentSettings {
     private static final NodeConfig.Deployment DEFAULT = NodeConfig.Deployment.DEFAULT;
     private static final Duration DISPOSABLE_GRACE = Duration.ofSeconds(5);
 
+    NodeEnvironment environment = NodeEnvironment.REAL;
     boolean disposable;
 
     @Nullable
@@ -60,7 +62,7 @@ final class DeploymentSettings {
                     "generateSharedSecret is set together with tls or sharedSecret; remove one of the settings");
         }
         if (meetingPlace != null) {
-            RecordLookups.checkSupported(meetingPlace);
+            RecordLookups.checkSupported(environment, meetingPlace);
         }
         SettingChecks.between("backups: interval", interval(), Duration.ofSeconds(1), Duration.ofDays(30));
         SettingChecks.range("backups: retained", retainedBackups, 1, 1_000);
@@ -80,14 +82,14 @@ final class DeploymentSettings {
     /** Fetches the generated secret from the meeting place, or returns null if no secret is generated. Blocks. */
     @Nullable
     String generatedSecret() {
-        return meetingPlace != null && generatesSecret ? RecordLookups.sharedSecret(meetingPlace) : null;
+        return meetingPlace != null && generatesSecret ? RecordLookups.sharedSecret(environment, meetingPlace) : null;
     }
 
     /** Returns the network settings with what the meeting place provides. */
     NetworkSettings connect(NetworkSettings configured, boolean storageless, @Nullable String secret) {
         NetworkSettings network = configured.copy();
         if (meetingPlace != null && storageless && !network.hasContacts()) {
-            network.discovery = RecordLookups.discovery(meetingPlace);
+            network.discovery = RecordLookups.discovery(environment, meetingPlace);
         }
         if (secret != null) {
             network.tls = Tls.of(Tls.sharedSecret(secret));

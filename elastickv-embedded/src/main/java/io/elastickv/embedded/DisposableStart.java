@@ -4,6 +4,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.internal.common.NodeNames;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeEnvironment;
 import io.elastickv.embedded.internal.node.directory.DataDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.disposable.InstanceDirectory;
@@ -15,11 +16,9 @@ import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -51,10 +50,10 @@ final class DisposableStart {
             network.join = network.seeds;
             network.seeds = List.of();
         }
-        String newName = name == null ? newName() : SettingChecks.name(name);
+        String newName = name == null ? newName(deployment.environment) : SettingChecks.name(name);
         Path fixed = dataDirectory == null ? null : DataPath.resolve(newName, dataDirectory);
         for (int attempt = 1; ; attempt++) {
-            Path directory = InstanceDirectory.choose(fixed, name, deployment.meetingPlace);
+            Path directory = InstanceDirectory.choose(deployment.environment, fixed, name, deployment.meetingPlace);
             try {
                 NodeDirectory.Stored stored = NodeDirectory.peek(directory);
                 String chosen = name == null && stored != null ? stored.name() : newName;
@@ -90,11 +89,10 @@ final class DisposableStart {
     }
 
     /** Returns the machine's name with a random suffix, so that the logs show where a node has run. */
-    static String newName() {
-        String host = System.getenv().getOrDefault("HOSTNAME", "").replaceAll("[^A-Za-z0-9._-]", "");
+    static String newName(NodeEnvironment environment) {
+        String host = environment.hostName().replaceAll("[^A-Za-z0-9._-]", "");
         String prefix = host.substring(0, Math.min(host.length(), MAX_HOST_LENGTH));
-        return (NodeNames.isValid(prefix) ? prefix : "node") + "-"
-                + HexFormat.of().toHexDigits(new SecureRandom().nextInt());
+        return (NodeNames.isValid(prefix) ? prefix : "node") + "-" + environment.randomHex(4);
     }
 
     /** Returns an address of this machine that other machines can probably reach. */

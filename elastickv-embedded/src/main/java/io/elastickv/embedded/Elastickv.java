@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeEnvironment;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.transport.LinkFilter;
@@ -858,6 +859,13 @@ public final class Elastickv {
         return this;
     }
 
+    /** Runs the node in a simulated environment. */
+    Elastickv environment(NodeEnvironment simulated) {
+        deployment.environment = simulated;
+        this.wallMillis = simulated::wallMillis;
+        return this;
+    }
+
     /**
      * Validates the settings and starts the node. This method returns when the node's network is up and its stored data
      * is loaded, which takes roughly one second per gigabyte.
@@ -882,7 +890,8 @@ public final class Elastickv {
                     chosen -> check(chosen.name(), chosen.dataDirectory(), chosen.network()));
         }
         boolean needsName = deployment.disposable && name == null;
-        NodeConfig config = check(needsName ? DisposableStart.newName() : name, dataDirectory, network);
+        NodeConfig config =
+                check(needsName ? DisposableStart.newName(deployment.environment) : name, dataDirectory, network);
         Path directory = config.storage().dataDirectory();
         if (directory != null) {
             DisposableHint.warning(config.name(), directory).ifPresent(LOG::warn);
@@ -945,6 +954,7 @@ public final class Elastickv {
                 new NodeConfig.Placement(
                         zone, shards, replicationFactor, replaceAfter.toMillis(), spreading, driving, scaling),
                 deployment.config(storageless, secret),
+                deployment.environment,
                 wallMillis);
     }
 

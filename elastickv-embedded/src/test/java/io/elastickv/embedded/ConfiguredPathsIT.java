@@ -10,6 +10,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.ImportMode;
 import io.elastickv.api.InvalidRequestException;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.shared.ConfiguredPaths;
 import java.io.IOException;
@@ -107,7 +108,7 @@ class ConfiguredPathsIT {
                 .isThrownBy(() -> settings.check(root))
                 .withMessageContaining("unresolved placeholder");
         assertThatNoException().as("storage-less").isThrownBy(() -> settings.check(null));
-        NodeDirectory.open(root, "n1").close();
+        NodeDirectory.open(Environment.SYSTEM, root, "n1").close();
         assertThatNoException().as("restarted").isThrownBy(() -> settings.check(root));
     }
 
@@ -142,7 +143,7 @@ class ConfiguredPathsIT {
     @ParameterizedTest
     @CsvSource({"~/kv, home/ann/kv", "${DIR}, a/b", "a/n${i}/kv, a/n1/kv", "${A}/${B}/kv, a/b/kv", "?/kv, other"})
     void onlyTheOwnerOfDataUnderALiteralNameIsKeptFromStartingEmpty(String literal, String intended) {
-        NodeDirectory.open(root.resolve(literal), "n1").close();
+        NodeDirectory.open(Environment.SYSTEM, root.resolve(literal), "n1").close();
         assertThatIllegalStateException()
                 .isThrownBy(() -> DataPath.resolve("n1", root.resolve(intended)))
                 .withMessageContaining(root.resolve(literal).toString());

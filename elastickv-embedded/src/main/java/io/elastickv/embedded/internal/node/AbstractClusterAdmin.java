@@ -13,9 +13,9 @@ import io.elastickv.api.WatchInfo;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.inventory.Inventory;
 import io.elastickv.embedded.internal.lock.LockAdmin;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.control.ControlClient;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
 import io.elastickv.embedded.internal.routing.RouteTable;
@@ -30,6 +30,7 @@ import java.util.function.Supplier;
 public abstract class AbstractClusterAdmin implements ClusterAdmin, CollectionSampler {
 
     private final String self;
+    protected final Environment environment;
     private final Router router;
     private final Store store;
     private final Inventory inventory;
@@ -42,6 +43,7 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin, CollectionSa
      */
     protected AbstractClusterAdmin(
             String self, Router router, NodeServices services, ControlClient control, Supplier<List<NodeInfo>> nodes) {
+        this.environment = services.context.config().environment();
         this.self = self;
         this.router = router;
         this.store = services.store();
@@ -72,7 +74,7 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin, CollectionSa
     protected void moveLeadership(ShardRoute route, String target, Duration timeout) {
         int shardId = route.id();
         long deadlineNanos = deadline(timeout);
-        while (System.nanoTime() - deadlineNanos < 0) {
+        while (environment.nanoTime() - deadlineNanos < 0) {
             String leader = route.leader();
             if (target.equals(leader)) {
                 return;
@@ -80,7 +82,7 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin, CollectionSa
             if (leader != null) {
                 control.transfer(leader, shardId, target, deadlineNanos);
             }
-            if (!Waiting.pause(10)) {
+            if (!environment.pause(10)) {
                 break;
             }
         }
@@ -139,14 +141,14 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin, CollectionSa
         long deadlineNanos = deadline(timeout);
         boolean begun = false;
         String problem = "no leader is known";
-        while (System.nanoTime() - deadlineNanos < 0) {
+        while (environment.nanoTime() - deadlineNanos < 0) {
             String leader = route.leader();
             if (leader != null) {
                 Answer answer = control.change(leader, change, deadlineNanos);
                 if (answer == null) {
                     // If the deadline cut this request short, the request's error is only "did not answer". Keep the
                     // error text of an earlier request, which is more informative.
-                    if (!begun || System.nanoTime() - deadlineNanos < 0) {
+                    if (!begun || environment.nanoTime() - deadlineNanos < 0) {
                         problem = "node " + leader + " did not answer as the shard's leader";
                     }
                     begun = true; // The leader may have started the change even though it did not answer.
@@ -167,7 +169,7 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin, CollectionSa
                     }
                 }
             }
-            if (!Waiting.pause(10)) {
+            if (!environment.pause(10)) {
                 break;
             }
         }
@@ -203,7 +205,7 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin, CollectionSa
     }
 
     /** Returns the time on the monotonic clock at which a timeout that starts now expires. */
-    public static long deadline(Duration timeout) {
-        return System.nanoTime() + Timeouts.nanos(timeout);
+    protected final long deadline(Duration timeout) {
+        return environment.nanoTime() + Timeouts.nanos(timeout);
     }
 }

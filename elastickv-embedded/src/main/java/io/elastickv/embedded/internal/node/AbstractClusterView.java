@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.node;
 
-import static io.elastickv.embedded.internal.node.AbstractClusterAdmin.deadline;
 import static io.elastickv.embedded.internal.node.AbstractClusterAdmin.invalid;
 
 import io.elastickv.api.Automation;
@@ -16,9 +15,10 @@ import io.elastickv.api.Readiness;
 import io.elastickv.api.ReplicaInfo;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.client.Timeouts;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.control.ControlClient;
 import io.elastickv.embedded.internal.node.control.ReadinessCheck;
 import io.elastickv.embedded.internal.node.replica.LocalShard;
@@ -41,6 +41,7 @@ public abstract class AbstractClusterView implements ClusterView {
     private static final int MAX_ATTRIBUTES = 64;
 
     private final NodeConfig config;
+    private final Environment environment;
     private final Router router;
     private final Map<Integer, ? extends LocalShard> hosts;
     private final ControlClient control;
@@ -65,6 +66,7 @@ public abstract class AbstractClusterView implements ClusterView {
             EventDispatcher events,
             Map<String, String> attributes,
             Supplier<@Nullable String> failure) {
+        this.environment = config.environment();
         this.config = config;
         this.router = router;
         this.hosts = hosts;
@@ -145,7 +147,7 @@ public abstract class AbstractClusterView implements ClusterView {
         ShardRoute route = admin().route(shardId);
         long deadlineNanos = deadline(timeout);
         String problem = "no leader is known";
-        while (System.nanoTime() - deadlineNanos < 0) {
+        while (environment.nanoTime() - deadlineNanos < 0) {
             String leader = route.leader();
             if (leader != null) {
                 List<ReplicaInfo> answer = control.replication(leader, shardId, deadlineNanos);
@@ -154,7 +156,7 @@ public abstract class AbstractClusterView implements ClusterView {
                 }
                 problem = "node " + leader + " did not answer as the shard's leader";
             }
-            if (!Waiting.pause(10)) {
+            if (!environment.pause(10)) {
                 break;
             }
         }
@@ -296,5 +298,9 @@ public abstract class AbstractClusterView implements ClusterView {
     @Override
     public List<LostMajority> goOnWithout(Set<String> lostNodes, Duration timeout) {
         return admin().goOnWithout(lostNodes, timeout);
+    }
+
+    final long deadline(Duration timeout) {
+        return environment.nanoTime() + Timeouts.nanos(timeout);
     }
 }

@@ -20,7 +20,7 @@ import io.elastickv.embedded.internal.placement.catalog.ShardPlacement;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.routing.Claim;
 import io.elastickv.embedded.internal.routing.Router;
-import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +41,7 @@ final class Bootstrap {
 
     private final NodeConfig config;
     private final @Nullable NodeStorage storage;
-    private final ClusterChannel channel;
+    private final NodeChannel channel;
     private final Router router;
     private final IntFunction<EventLoop> loopOf;
     private final Map<Integer, ShardHost> hosts;
@@ -108,7 +108,7 @@ final class Bootstrap {
                 () -> placement.catalog().followed().settings().version(),
                 () -> formed.members().stream().map(Member::name).allMatch(peers::isUp),
                 () -> peers.versions(config.consensus().maxVersion()).values(),
-                System::nanoTime);
+                config.environment()::nanoTime);
         membership.expect(version);
         placement.activate(version);
     }

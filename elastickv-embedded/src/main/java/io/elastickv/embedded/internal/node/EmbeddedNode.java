@@ -20,7 +20,6 @@ import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.base.SteadyClock;
 import io.elastickv.embedded.internal.node.base.Utilization;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
 import io.elastickv.embedded.internal.node.control.ControlProtocol;
 import io.elastickv.embedded.internal.node.control.Departure;
@@ -48,7 +47,7 @@ import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.transport.ChannelListener;
-import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -77,7 +76,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
     private final NodeConfig config;
     private final Lifecycle lifecycle;
     private final @Nullable NodeStorage storage;
-    private final ClusterChannel channel;
+    private final NodeChannel channel;
     private final Router router;
     private final NodeServices services;
     private final LocalClusterView view;
@@ -116,13 +115,14 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
 
     private EmbeddedNode(NodeConfig config, @Nullable NodeDirectory directory, @Nullable NodeLog log) {
         this.config = config;
-        this.lifecycle = new Lifecycle(config.name());
-        this.groups = new LocalGroups(config.name(), shards);
-        this.threads = new NodeThreads(config.name(), groups::areQuiescent);
+        this.lifecycle = new Lifecycle(config.environment(), config.name());
+        this.groups = new LocalGroups(config.environment(), config.name(), shards);
+        this.threads = new NodeThreads(config.environment(), config.name(), groups::areQuiescent);
         Callbacks callbacks = new Callbacks(config, threads);
 
-        this.channel = new ClusterChannel(ClusterEntry.channel(config, directory, version), this);
+        this.channel = config.environment().newChannel(ClusterEntry.channel(config, directory, version), this);
         this.router = new Router(
+                config.environment(),
                 config.name(),
                 channel.rpc(),
                 config.calls().maxOperations(),
@@ -132,13 +132,13 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         // and this node then fetches the missing changes from that peer.
         OncePerInterval asksOthers = new OncePerInterval(ASK_OTHERS_INTERVAL);
         router.onStale(slot -> {
-            if (asksOthers.tryAcquire(System.nanoTime())) {
+            if (asksOthers.tryAcquire(config.environment().nanoTime())) {
                 broadcastStatusSoon();
             }
         });
         this.events = new EventDispatcher(callbacks.executor());
         // The load measurements that decide where shards are placed must not be affected when the system clock is set.
-        SteadyClock steady = new SteadyClock(config.wallMillis(), System::nanoTime);
+        SteadyClock steady = new SteadyClock(config.wallMillis(), config.environment()::nanoTime);
         this.peers = new Peers(config.name(), steady);
         this.clock = new MajorityClock(new JumpFilteringClock(config.wallMillis(), steady), steady);
         this.loops = new NodeLoops(config, log, clock, channel, callbacks.completing());
@@ -166,7 +166,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
                 config.name(),
                 channel.rpc()::call,
                 channel.rpc()::register,
-                Waiting.REAL,
+                config.environment(),
                 shards,
                 membership.changes(),
                 threads.readers(),
@@ -177,7 +177,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         this.placement = new NodePlacement(
                 context,
                 steady,
-                log == null ? () -> Double.NaN : Utilization.of(loops, log, channel),
+                log == null ? () -> Double.NaN : Utilization.of(config.environment(), loops, log, channel),
                 membership,
                 control,
                 callbacks.executor(),
@@ -273,7 +273,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
     private void begin() {
         loops.start();
         if (storage != null && config.network().probePort() != 0) {
-            storage.diagnostics().answerProbe(config.network().probePort());
+            storage.answerProbe(config.network().probePort());
         }
         enterCluster();
         abandonment.begin();
@@ -283,7 +283,9 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         threads.everyUnlessIdle(
                 REPAIR_MILLIS, () -> membership.repair(placement.catalog().state()));
         threads.everyEvenIfBlocked(
-                EXPIRY_MILLIS, false, () -> router.expireWaiting(System.nanoTime(), this::startupProblem));
+                EXPIRY_MILLIS,
+                false,
+                () -> router.expireWaiting(config.environment().nanoTime(), this::startupProblem));
         threads.every(MajorityWatch.CHECK_MILLIS, this::watchMajorities);
         if (storage != null) {
             NodeDirectory directory = storage.directory();
@@ -543,6 +545,10 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         return router;
     }
 
+    NodePlacement placement() {
+        return placement;
+    }
+
     public ControlProtocol control() {
         return control;
     }
@@ -585,7 +591,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         backups.close();
         placement.close();
         if (before == Lifecycle.State.OPEN) {
-            router.leaveSessions(LEAVE_SESSIONS_NANOS);
+            config.environment().await(router.leaveSessions(LEAVE_SESSIONS_NANOS), LEAVE_SESSIONS_NANOS);
             groups.handLeadershipsOver(peers::staying);
         }
         router.shutDown("the node is closed");

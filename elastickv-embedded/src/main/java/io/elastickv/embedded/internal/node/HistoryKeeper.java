@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.LimitHistory;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.memory.HistoryBudget;
 import io.elastickv.embedded.internal.memory.MemoryGuard;
@@ -59,6 +60,7 @@ final class HistoryKeeper {
     private record Sent(long nanos, long maxBytes) {}
 
     private final ServiceContext context;
+    private final Environment environment;
     private final Store store;
     private final MemoryGuard memory;
     private final LongSupplier wallMillis;
@@ -66,6 +68,7 @@ final class HistoryKeeper {
     private final Set<LocalShard> inFlight = ConcurrentHashMap.newKeySet();
 
     HistoryKeeper(ServiceContext context, Store store, MemoryGuard memory, LongSupplier wallMillis) {
+        this.environment = context.config().environment();
         this.context = context;
         this.store = store.direct();
         this.memory = memory;
@@ -164,7 +167,7 @@ final class HistoryKeeper {
      * periodic check sends the command again.
      */
     private void send(LocalShard host, int slot, Command command, long maxBytes) {
-        long nowNanos = System.nanoTime();
+        long nowNanos = environment.nanoTime();
         Sent last = lastSent.get(host);
         if (last != null && nowNanos - last.nanos < PAUSE_NANOS && maxBytes >= last.maxBytes) {
             return;

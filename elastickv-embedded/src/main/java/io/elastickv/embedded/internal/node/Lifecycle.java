@@ -2,9 +2,11 @@ package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.Timeouts;
+import io.elastickv.embedded.internal.common.Environment;
 import java.time.Duration;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -33,11 +35,13 @@ public final class Lifecycle {
     }
 
     private final String node;
+    private final Environment environment;
     private final AtomicReference<State> state = new AtomicReference<>(State.STARTING);
-    private final CountDownLatch settled = new CountDownLatch(1);
+    private final CompletableFuture<Boolean> settled = new CompletableFuture<>();
     private volatile @Nullable String failure;
 
-    public Lifecycle(String node) {
+    public Lifecycle(Environment environment, String node) {
+        this.environment = environment;
         this.node = node;
     }
 
@@ -83,7 +87,7 @@ public final class Lifecycle {
      * done.
      */
     public void settle() {
-        settled.countDown();
+        settled.complete(true);
     }
 
     /**
@@ -95,10 +99,10 @@ public final class Lifecycle {
      */
     public void awaitReady(Duration timeout, Supplier<String> startupProblem, Supplier<@Nullable String> obstacle) {
         long nanos = Timeouts.nanos(timeout);
-        long deadlineNanos = System.nanoTime() + nanos;
+        long deadlineNanos = environment.nanoTime() + nanos;
         String problem = null;
         try {
-            if (settled.await(nanos, TimeUnit.NANOSECONDS)) {
+            if (environment.get(settled, nanos)) {
                 while (true) {
                     if (isClosed()) {
                         throw new UnavailableException("node " + node + " is closed");
@@ -111,15 +115,17 @@ public final class Lifecycle {
                     if (problem == null) {
                         return;
                     }
-                    if (System.nanoTime() - deadlineNanos >= 0) {
+                    if (environment.nanoTime() - deadlineNanos >= 0) {
                         break;
                     }
-                    TimeUnit.MILLISECONDS.sleep(10);
+                    environment.sleep(10);
                 }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             problem = "the waiting thread was interrupted";
+        } catch (ExecutionException | TimeoutException expected) {
+            // The node is still starting.
         }
         throw new UnavailableException("node " + node + " is not ready after " + timeout + ": "
                 + (problem == null ? startupProblem.get() : problem));

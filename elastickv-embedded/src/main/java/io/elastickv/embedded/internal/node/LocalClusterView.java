@@ -1,7 +1,5 @@
 package io.elastickv.embedded.internal.node;
 
-import static io.elastickv.embedded.internal.node.AbstractClusterAdmin.deadline;
-
 import io.elastickv.api.Automation;
 import io.elastickv.api.ClusterListener;
 import io.elastickv.api.ClusterLoads;

@@ -97,6 +97,7 @@ public final class NodeServices {
         Executor threads = callbacks.own();
         Store background = store.completingOn(threads);
         this.backups = new BackupService(new BackupService.Node(
+                config.environment(),
                 self,
                 context.rpc(),
                 () -> context.router().isHeld() ? null : context.router().table(),
@@ -217,7 +218,8 @@ public final class NodeServices {
     public void begin(LongSupplier wallMillis, BooleanSupplier open) {
         NodeThreads threads = context.threads();
         Collection<? extends LocalShard> shards = context.shards().values();
-        new Evictor(shards, threads.readers(), wallMillis, System::nanoTime).begin(threads, open);
+        new Evictor(shards, threads.readers(), wallMillis, context.config().environment()::nanoTime)
+                .begin(threads, open);
         new SessionKeeper(shards, context.version(), Replica::clockMillis).begin(threads);
         context.callbacks().begin(threads);
         statistics.begin();
@@ -269,8 +271,8 @@ public final class NodeServices {
         CompletableFuture<Boolean> queuesClosed = queues.closeAsync();
         if (serving) {
             // The handlers of listeners may still need transactions and locks.
-            queuesClosed.join();
-            coordinators.close(store).join();
+            context.config().environment().join(queuesClosed);
+            context.config().environment().join(coordinators.close(store));
         }
         coordination.close();
     }

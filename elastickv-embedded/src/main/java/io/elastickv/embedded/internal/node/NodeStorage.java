@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.NodeMetrics;
 import io.elastickv.embedded.internal.collection.Owner;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
@@ -31,6 +32,7 @@ import io.elastickv.embedded.internal.raft.log.NodeLogStats;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.diagnostics.RaftDiagnostics;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +42,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The components that only a node with storage has: the data directory, the log, the replicas and the checkpoints.
@@ -52,6 +55,7 @@ public final class NodeStorage implements AutoCloseable {
     private static final long LOCK_RENEWAL_MILLIS = 500;
 
     private final String self;
+    private final Environment environment;
     private final NodeDirectory directory;
     private final NodeLog log;
     private final Map<Integer, ShardHost> hosts;
@@ -62,7 +66,9 @@ public final class NodeStorage implements AutoCloseable {
     private final MemoryReservations reservations;
     private final NodeCheckpoints checkpoints;
     private final LocalReplicas replicas;
-    private final RaftDiagnostics diagnostics;
+
+    /** Null if the network has no JGroups channel to describe. */
+    private final @Nullable RaftDiagnostics diagnostics;
 
     /**
      * Creates the components without opening any replica.
@@ -76,8 +82,9 @@ public final class NodeStorage implements AutoCloseable {
             IntFunction<EventLoop> loopOf,
             ShardMembers members,
             LeaderTracker leaders) {
+        this.environment = context.config().environment();
         NodeConfig config = context.config();
-        ClusterChannel channel = context.channel();
+        NodeChannel channel = context.channel();
         Router router = context.router();
         this.self = config.name();
         this.directory = Objects.requireNonNull(context.directory());
@@ -85,7 +92,7 @@ public final class NodeStorage implements AutoCloseable {
         this.hosts = context.hosts();
         this.threads = context.threads();
         this.stores = NodeStores.open(config, directory.path(), router::isActive);
-        this.diagnostics = new RaftDiagnostics(self, channel);
+        this.diagnostics = channel instanceof ClusterChannel real ? new RaftDiagnostics(self, real) : null;
         this.memory = NodeStores.guard(config, config.storage().memoryLimit());
         this.splitOffs = new SplitOffs();
         splitOffs.onSplit(new SplitListener() {
@@ -100,7 +107,8 @@ public final class NodeStorage implements AutoCloseable {
             }
         });
         this.checkpoints = new NodeCheckpoints(config, log, channel, threads, hosts);
-        this.reservations = new MemoryReservations(self, hosts, memory::room, channel.rpc()::call, System::nanoTime);
+        this.reservations =
+                new MemoryReservations(self, hosts, memory::room, channel.rpc()::call, environment::nanoTime);
         reservations.register(channel.rpc(), threads::control);
         this.replicas = new LocalReplicas(
                 new RunningReplicas(
@@ -110,7 +118,7 @@ public final class NodeStorage implements AutoCloseable {
                         RunningReplicas.by(router, leaders::replicaGone),
                         this::show,
                         context.peers()::others,
-                        System::nanoTime),
+                        environment::nanoTime),
                 directory,
                 log,
                 new ShardFactory(
@@ -131,16 +139,18 @@ public final class NodeStorage implements AutoCloseable {
                 checkpoints::require,
                 splitOffs,
                 new LocalReplicas.Workers(threads.readers(), threads.background(), threads.splits()),
-                System::nanoTime);
+                environment::nanoTime);
     }
 
     private AutoCloseable show(ShardHost host) {
         int group = host.group().groupId();
-        return diagnostics.show(group == Catalog.GROUP ? "catalog" : "shard-" + group, host::raftStatus);
+        return diagnostics == null
+                ? () -> {}
+                : diagnostics.show(group == Catalog.GROUP ? "catalog" : "shard-" + group, host::raftStatus);
     }
 
-    RaftDiagnostics diagnostics() {
-        return diagnostics;
+    void answerProbe(int port) {
+        Objects.requireNonNull(diagnostics).answerProbe(port);
     }
 
     MemoryGuard memory() {
@@ -183,17 +193,17 @@ public final class NodeStorage implements AutoCloseable {
     List<ShardHost> recover(ClusterLayout known, Runnable meanwhile) {
         CompletableFuture<List<ShardHost>> recovering = CompletableFuture.supplyAsync(
                 () -> replicas.recover(known, true),
-                task -> new Thread(task, "elastickv-" + self + "-recovery").start());
+                task -> environment.startThread("elastickv-" + self + "-recovery", task));
         try {
             meanwhile.run();
         } catch (RuntimeException | Error e) {
             // Wait until the recovery thread has stopped reading the data directory, because the next attempt to start
             // the node needs exclusive access.
-            recovering.exceptionally(failure -> List.of()).join().forEach(ShardHost::close);
+            environment.join(recovering.exceptionally(failure -> List.of())).forEach(ShardHost::close);
             throw e;
         }
         try {
-            return recovering.join();
+            return environment.join(recovering);
         } catch (CompletionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             throw cause instanceof IllegalStateException refused
@@ -220,7 +230,7 @@ public final class NodeStorage implements AutoCloseable {
         threads.everyUnlessIdle(NodeCheckpoints.POLL_MILLIS, replicas::checkChildren);
         threads.everyUnlessIdle(
                 NodeCheckpoints.POLL_MILLIS,
-                new StorageUpkeep(this::states, memory::usedFraction, threads.upkeep(), System::nanoTime)::poll);
+                new StorageUpkeep(this::states, memory::usedFraction, threads.upkeep(), environment::nanoTime)::poll);
         threads.everyUnlessIdle(REPAIR_MILLIS, replicas::reopenFailed);
         keepLocked(directory, threads, lost);
     }
@@ -267,7 +277,7 @@ public final class NodeStorage implements AutoCloseable {
      */
     @Override
     public void close() {
-        diagnostics.close();
+        NodeDisk.closeQuietly(diagnostics);
         NodeDisk.closeQuietly(log);
         hosts.values().forEach(ShardHost::close);
         NodeDisk.closeQuietly(splitOffs);

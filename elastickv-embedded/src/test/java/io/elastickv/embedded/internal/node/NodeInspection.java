@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.client.CallbackBatcher;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.directory.HeldReplicas;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.replica.LocalShard;
@@ -58,7 +59,7 @@ public final class NodeInspection {
      * {@code LocalReplicas.continueAlone}.
      */
     public static void interruptGoingOnAlone(Path path, String name) {
-        try (NodeDirectory directory = NodeDirectory.open(path, name)) {
+        try (NodeDirectory directory = NodeDirectory.open(Environment.SYSTEM, path, name)) {
             HeldReplicas held = Objects.requireNonNull(directory.replicas(Objects.requireNonNull(directory.layout())));
             for (int shard : held.held().keySet()) {
                 held = held.renamed(shard, ReplicaKey.added(directory.nodeId(), 1_000_000));
@@ -269,5 +270,15 @@ public final class NodeInspection {
         return new Store(contextOf(node).router(), new CallbackBatcher(Runnable::run), Duration.ofSeconds(20))
                 .write(command)
                 .join();
+    }
+
+    /** Releases the lock on the data directory, as the operating system does for a killed process. */
+    public static void unlock(EmbeddedNode node) {
+        node.storage().directory().close();
+    }
+
+    /** Returns the node's copy of the catalog. */
+    public static CatalogState catalog(EmbeddedNode node) {
+        return node.placement().catalog().state();
     }
 }

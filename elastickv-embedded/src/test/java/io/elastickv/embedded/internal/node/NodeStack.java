@@ -6,11 +6,11 @@ import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.node.base.Peers;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.checkpoint.Checkpointer;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.control.ControlProtocol;
@@ -217,7 +217,7 @@ public final class NodeStack {
     private final ReplicaChanges changes;
     private final GoneShards gone;
     private final ControlProtocol control;
-    private final Waiting waiting;
+    private final Environment environment;
     private final Map<Integer, Leader> leaders = new HashMap<>();
     private final Map<String, Long> heardNanos = new TreeMap<>();
     private final Map<String, Told> told = new TreeMap<>();
@@ -246,7 +246,8 @@ public final class NodeStack {
         this.self = host.name();
         this.layout = layout;
         this.peers = new Peers(self, host::wallMillis);
-        this.identities = new Identities(self, host.nodeId(), unused -> {}, host::wallMillis, unused -> {});
+        this.identities =
+                new Identities(Environment.SYSTEM, self, host.nodeId(), unused -> {}, host::wallMillis, unused -> {});
         splitOffs.onSplit(new SplitListener() {
             @Override
             public void onShardCreated(Owner child, Owner parent) {
@@ -297,9 +298,9 @@ public final class NodeStack {
         });
         this.changes = new ReplicaChanges(self, hosts, identities, peers, host::call, electionNanos / 2);
         this.gone = new GoneShards(self, replicas::isGoneForGood, host::call);
-        this.waiting = new Waiting() {
+        this.environment = new Environment() {
             @Override
-            public long nanos() {
+            public long nanoTime() {
                 return host.nanos();
             }
 
@@ -313,7 +314,7 @@ public final class NodeStack {
                 self,
                 host::call,
                 handlers::put,
-                waiting,
+                environment,
                 hosts,
                 changes,
                 host::background,
@@ -569,12 +570,12 @@ public final class NodeStack {
                         host.read(query, deadlineNanos, completion);
                     }
                 },
-                waiting);
+                environment);
     }
 
     /** Returns the actions available to a placement driver on this node. */
     public Actions actions() {
-        return host.actions(new ClusterActions(this::route, control, shard -> List.of(), version, waiting));
+        return host.actions(new ClusterActions(this::route, control, shard -> List.of(), version, environment));
     }
 
     private @Nullable ShardRoute route(int shard) {

@@ -1,6 +1,7 @@
 package io.elastickv.jgroupsraft.internal.log;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.files.DirectoryLock;
 import io.elastickv.embedded.internal.node.directory.CheckedText;
 import io.elastickv.embedded.internal.node.directory.DataDirectory;
@@ -50,7 +51,14 @@ public final class EngineDirectory extends DataDirectory {
 
     private EngineDirectory(Path directory, String name, DirectoryLock lock, int version, long segmentBytes)
             throws IOException {
-        super(directory, name, lock, Engine.JGROUPS_RAFT, FORMAT, List.of(WAL, CHECKPOINTS, STORAGE));
+        super(
+                Environment.SYSTEM,
+                directory,
+                name,
+                lock,
+                Engine.JGROUPS_RAFT,
+                FORMAT,
+                List.of(WAL, CHECKPOINTS, STORAGE));
         long stored = readStorageId();
         if ((stored != 0 || Files.exists(directory.resolve(CHECKPOINTS))) && !hasLog(directory)) {
             throw new IllegalStateException(

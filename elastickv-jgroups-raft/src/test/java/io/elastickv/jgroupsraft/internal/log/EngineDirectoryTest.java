@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.directory.CheckedText;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.raft.log.LogIoException;
@@ -103,7 +104,7 @@ class EngineDirectoryTest {
 
     @Test
     void aDirectoryOfTheBuiltInEngineIsRefusedAndLeftUntouched() throws IOException {
-        NodeDirectory.open(directory, "a").close();
+        NodeDirectory.open(Environment.SYSTEM, directory, "a").close();
         delete("lock");
         Map<Path, String> before = files();
 
@@ -117,12 +118,13 @@ class EngineDirectoryTest {
         fill();
         Map<Path, String> before = files();
 
-        assertThatThrownBy(() -> NodeDirectory.open(directory, "a"))
+        assertThatThrownBy(() -> NodeDirectory.open(Environment.SYSTEM, directory, "a"))
                 .hasMessageContainingAll("was written by the jgroups-raft engine", "with replication(JGroupsRaft");
 
         assertThat(files()).isEqualTo(before);
         delete("node");
-        assertThatThrownBy(() -> NodeDirectory.open(directory, "a")).hasMessageContaining("has data but no file");
+        assertThatThrownBy(() -> NodeDirectory.open(Environment.SYSTEM, directory, "a"))
+                .hasMessageContaining("has data but no file");
     }
 
     @Test

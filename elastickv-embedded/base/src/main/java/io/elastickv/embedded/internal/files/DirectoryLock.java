@@ -13,6 +13,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -162,7 +163,7 @@ public final class DirectoryLock implements AutoCloseable {
      */
     private static Object idOf(Path file) throws IOException {
         Object key = Files.readAttributes(file, BasicFileAttributes.class).fileKey();
-        return key == null ? file.toRealPath() : key;
+        return key == null ? file.toRealPath() : List.of(file.getFileSystem(), key);
     }
 
     /**
@@ -223,7 +224,7 @@ public final class DirectoryLock implements AutoCloseable {
 
     private void checkLockFile() throws IOException {
         Object present = attributes(lockFile).fileKey();
-        if (present != null && !present.equals(lockId)) {
+        if (present != null && !lockId.equals(List.of(lockFile.getFileSystem(), present))) {
             throw lose("its file '" + FILE + "' was replaced");
         }
     }

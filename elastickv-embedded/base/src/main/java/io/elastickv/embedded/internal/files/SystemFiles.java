@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -121,6 +122,9 @@ final class SystemFiles implements NodeFiles {
     }
 
     private static void sync(Path directory) throws IOException {
+        if (!directory.getFileSystem().equals(FileSystems.getDefault())) {
+            return; // Only the operating system can open a directory as a file.
+        }
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }

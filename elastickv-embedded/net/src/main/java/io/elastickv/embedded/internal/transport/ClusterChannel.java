@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe. No method blocks except {@link #start} and {@link #close}.
  */
-public final class ClusterChannel implements AutoCloseable {
+public final class ClusterChannel implements NodeChannel {
     private static final Logger log = LoggerFactory.getLogger(ClusterChannel.class);
     private static final long CLOSE_DRAIN_NANOS = 200_000_000L;
 
@@ -116,11 +116,7 @@ public final class ClusterChannel implements AutoCloseable {
                 new InetSocketAddress(own.getIpAddress(), own.getPort()));
     }
 
-    /**
-     * Starts listening, contacts the seeds and installs the first JGroups view, which may contain only this node.
-     *
-     * @throws TransportException if the address cannot be used
-     */
+    @Override
     public void start() throws TransportException {
         synchronized (lifecycle) {
             if (started || closed) {
@@ -158,7 +154,7 @@ public final class ClusterChannel implements AutoCloseable {
         }
     }
 
-    /** Returns the address at which this node can be reached: the configured host with the actual port. */
+    @Override
     public PeerAddress localAddress() {
         PhysicalAddress physical = tcp.localPhysicalAddress();
         int port = physical instanceof IpAddress ip
@@ -167,12 +163,7 @@ public final class ClusterChannel implements AutoCloseable {
         return new PeerAddress(config.address().host(), port);
     }
 
-    /**
-     * Sets the cluster id. After this call, messages from nodes of other clusters are dropped.
-     *
-     * <p>A node that is still forming a cluster uses an id of all zeros. If either the sender or the receiver has the
-     * all-zero id, the message is accepted without comparing the ids.
-     */
+    @Override
     public void setClusterId(byte[] id) {
         if (id.length != Frames.CLUSTER_ID_BYTES) {
             throw new IllegalArgumentException(
@@ -182,25 +173,12 @@ public final class ClusterChannel implements AutoCloseable {
         header = Frames.encodeHeader(id, nameBytes, config.incarnation(), config.storageless());
     }
 
-    /**
-     * Queues a Raft group's message for a peer. The message is sent on this thread's next {@link #flush} at the latest.
-     * The message must be immutable, because a large message is encoded only when it is sent.
-     *
-     * <p>The message is dropped, and counted as dropped, in three cases: the peer is unknown, the peer is not
-     * connected, or the peer's send queue is full.
-     *
-     * @throws IllegalArgumentException if the message exceeds the channel's size limit
-     */
+    @Override
     public void sendGroup(String peer, int groupId, EncodedMessage message) {
         enqueue(peer, groupId, message, false);
     }
 
-    /**
-     * Queues a message like {@link #sendGroup}, but always uses the peer's queue for large messages, even for a small
-     * message. The message therefore cannot overtake the large messages that were queued before it.
-     *
-     * @return false if the message was dropped
-     */
+    @Override
     public boolean sendGroupBulk(String peer, int groupId, EncodedMessage message) {
         return enqueue(peer, groupId, message, true);
     }
@@ -224,30 +202,22 @@ public final class ClusterChannel implements AutoCloseable {
         return false;
     }
 
-    /** Sends the messages that this thread has queued. An event loop calls this method at the end of each iteration. */
+    @Override
     public void flush() {
         sends.flush();
     }
 
-    /**
-     * Turns on batching for the calling thread. The thread's RPC requests and replies then wait until the thread calls
-     * {@link #flush}, and are sent together.
-     *
-     * <p>Batching is intended for event loops, which flush at the end of each iteration. The channel's own threads
-     * flush after they have handled each received frame (batch of messages).
-     */
+    @Override
     public void batchSendsOfThisThread() {
         sends.batch();
     }
 
-    /**
-     * Creates the object through which an event loop reads and writes the connections for small messages. The caller
-     * must call {@link WireLoop#runBy} once the loop exists.
-     */
+    @Override
     public WireLoop addLoop() {
         return new WireLoop(receiver, wires);
     }
 
+    @Override
     public NodeRpc rpc() {
         return rpc;
     }
@@ -261,7 +231,7 @@ public final class ClusterChannel implements AutoCloseable {
         return peer.equals(config.nodeName()) ? !closed : link != null && link.reachable;
     }
 
-    /** Opens a new connection to an address, and returns the name of the node that answers there. Blocks. */
+    @Override
     public String nameAt(PeerAddress address) throws IOException {
         try (PeerSocket socket = handshakes.connect(new InetSocketAddress(address.host(), address.port()))) {
             return socket.peer().node();
@@ -275,13 +245,13 @@ public final class ClusterChannel implements AutoCloseable {
         return views.names();
     }
 
-    /** Returns whether the peer has reported that it stores no data. Returns false for an unknown peer. */
+    @Override
     public boolean isStorageless(String peer) {
         Link link = links.named(peer);
         return link != null && link.storageless;
     }
 
-    /** Returns the address of a peer, or null if the peer is unknown. */
+    @Override
     public @Nullable PeerAddress addressOf(String peer) {
         if (peer.equals(config.nodeName())) {
             return localAddress();
@@ -305,19 +275,13 @@ public final class ClusterChannel implements AutoCloseable {
         return link == null ? -1 : link.roundTripNanos;
     }
 
-    /**
-     * Sets the address of a node, for example an address from the cluster's metadata. As soon as the host name is
-     * resolved, the channel connects to the node and pings the node.
-     */
+    @Override
     public void learnPeer(String name, PeerAddress address) {
 
         seedLinks.learn(name, address);
     }
 
-    /**
-     * Stops maintaining a connection to a node that was passed to {@link #learnPeer}, for example after the node was
-     * removed from the catalog.
-     */
+    @Override
     public void forgetPeer(String name) {
         seedLinks.forget(name);
         Link link = links.named(name);
@@ -326,12 +290,12 @@ public final class ClusterChannel implements AutoCloseable {
         }
     }
 
-    /** Returns the current result of the discovery. */
+    @Override
     public Discovered discovered() {
         return discovered.current();
     }
 
-    /** Returns descriptions of the connections that either side has recently refused, with the reasons. */
+    @Override
     public List<String> refusals() {
         return handshakes.refusals();
     }
@@ -340,7 +304,7 @@ public final class ClusterChannel implements AutoCloseable {
         return stats.snapshot();
     }
 
-    /** Returns the total nanoseconds during which the network was the bottleneck since this channel started. */
+    @Override
     public long saturatedNanos() {
         return monitor.saturatedNanos();
     }

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * reply is sent immediately. A thread that has called {@link ClusterChannel#batchSendsOfThisThread()} sends its
  * requests and replies only when it next calls {@link ClusterChannel#flush()}.
  */
-public final class NodeRpc implements Rpc {
+public final class NodeRpc implements NodeChannel.AddressedRpc {
     private static final Logger log = LoggerFactory.getLogger(NodeRpc.class);
     private static final EncodedMessage NOTHING = EncodedMessage.of(new byte[0]);
 
@@ -61,7 +61,7 @@ public final class NodeRpc implements Rpc {
         call(channel.linkTo(peer), method, payload, timeoutNanos, callback);
     }
 
-    /** Like {@link #call(PeerAddress, int, EncodedMessage, long, RpcCallback)}, with a byte array as the payload. */
+    @Override
     public void call(PeerAddress address, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
         call(address, method, EncodedMessage.of(payload), timeoutNanos, callback);
     }

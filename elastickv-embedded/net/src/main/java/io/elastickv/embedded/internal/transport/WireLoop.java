@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Except for {@link #wakeup}, the methods must be called on the event loop's thread.
  */
-public final class WireLoop implements AutoCloseable {
+public final class WireLoop implements NodeChannel.Poller, AutoCloseable {
     /** The size of the read buffer, which holds several full frames and the beginning of another. */
     private static final int IN_BYTES = 256 << 10;
 
@@ -60,11 +60,7 @@ public final class WireLoop implements AutoCloseable {
         }
     }
 
-    /**
-     * Sets the executor that runs tasks on the event loop. After this call, the event loop can be given fast
-     * connections, which are sockets that the loop reads and writes directly. The executor must reject tasks once the
-     * event loop has stopped.
-     */
+    @Override
     public void runBy(Executor loop) {
         executor = loop;
         wires.add(this);
@@ -78,7 +74,7 @@ public final class WireLoop implements AutoCloseable {
         return running;
     }
 
-    /** Waits until a socket is ready, {@link #wakeup} is called, or {@code nanos} nanoseconds have passed. */
+    @Override
     public void await(long nanos) {
         try {
             selector.select(Math.max(1, (nanos + NANOS_PER_MILLI - 1) / NANOS_PER_MILLI));
@@ -93,7 +89,7 @@ public final class WireLoop implements AutoCloseable {
         }
     }
 
-    /** Processes the sockets that are ready, without waiting. */
+    @Override
     public void take() {
         thread = Thread.currentThread();
         try {
@@ -113,7 +109,7 @@ public final class WireLoop implements AutoCloseable {
         keys.clear();
     }
 
-    /** Ends the current wait, or the next wait if the loop is not waiting. May be called on any thread. */
+    @Override
     public void wakeup() {
         selector.wakeup();
     }

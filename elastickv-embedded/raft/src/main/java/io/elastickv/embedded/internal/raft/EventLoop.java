@@ -88,6 +88,9 @@ public final class EventLoop implements Executor, AutoCloseable {
     private final List<Ticker> tickers = new ArrayList<>();
     private final PriorityQueue<Alarm> alarms = new PriorityQueue<>((a, b) -> Long.signum(a.nanos - b.nanos));
     private final ArrayDeque<ReplicaGroup> dirty = new ArrayDeque<>();
+    /** The thread that is running {@link #step}, or null. */
+    private @Nullable Thread stepper;
+
     private volatile boolean parked;
     private volatile boolean stopped;
     private volatile boolean terminated;
@@ -121,7 +124,7 @@ public final class EventLoop implements Executor, AutoCloseable {
     }
 
     /** Creates an event loop that uses {@code nanos} as its monotonic clock. */
-    EventLoop(
+    public EventLoop(
             String name,
             @Nullable NodeLog log,
             LongSupplier nanos,
@@ -195,7 +198,7 @@ public final class EventLoop implements Executor, AutoCloseable {
 
     /** Returns whether the calling thread is this event loop's thread. */
     public boolean inLoop() {
-        return Thread.currentThread() == thread;
+        return Thread.currentThread() == thread || Thread.currentThread() == stepper;
     }
 
     /** Returns the monotonic time, which is cached and refreshed in each iteration. */
@@ -251,6 +254,30 @@ public final class EventLoop implements Executor, AutoCloseable {
         }
     }
 
+    /**
+     * Runs one iteration on the calling thread, for an environment that does not {@link #start} the loop. Returns the
+     * time at which the next step is due. {@link Surroundings#wakeup} asks for an earlier step.
+     */
+    public long step() {
+        if (terminated) {
+            return nanos.getAsLong() + IDLE_NANOS;
+        }
+        if (parked) {
+            waits.end();
+        }
+        parked = false;
+        stepper = Thread.currentThread();
+        iterateGuarded();
+        stepper = null;
+        parked = true;
+        waits.begin(nowNanos);
+        return mailbox.isEmpty() && dirty.isEmpty() ? dueNanos() : nowNanos;
+    }
+
+    private long dueNanos() {
+        return nextAlarmNanos(tickers.isEmpty() ? nowNanos + IDLE_NANOS : nextTickNanos);
+    }
+
     private void run() {
         try {
             runGuarded(surroundings::started);
@@ -262,7 +289,7 @@ public final class EventLoop implements Executor, AutoCloseable {
                 if (stopped && mailbox.isEmpty()) {
                     break;
                 }
-                park(nextAlarmNanos(tickers.isEmpty() ? nowNanos + IDLE_NANOS : nextTickNanos));
+                park(dueNanos());
             }
         } finally {
             runGuarded(surroundings::close);
@@ -323,7 +350,7 @@ public final class EventLoop implements Executor, AutoCloseable {
         runGuarded(surroundings::iterated);
         if (submitted && log != null) {
             submitted = false;
-            if (inLoop()) {
+            if (Thread.currentThread() == thread) {
                 long before = nanos.getAsLong();
                 // Syncing the log to disk blocks this thread, so the sync is the last step of the iteration. This
                 // iteration's messages and results have already been sent. While this thread is blocked, the other
@@ -442,6 +469,9 @@ public final class EventLoop implements Executor, AutoCloseable {
         stopped = true;
         surroundings.wakeup();
         if (thread.getState() == Thread.State.NEW) {
+            while (parked && !terminated && !inLoop() && !mailbox.isEmpty()) {
+                step(); // An environment has been taking the steps.
+            }
             surroundings.close();
             terminated = true;
             runLateTasks();

@@ -9,7 +9,7 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
-import io.elastickv.embedded.internal.common.Backoff;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Owner;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
@@ -23,10 +23,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -98,8 +97,15 @@ public final class Router implements Routes {
      * @param maxOperations the maximum number of in-flight operations of this node's callers
      * @param maxBytes the maximum total size of the keys and values in those operations
      */
-    public Router(String self, Rpc rpc, int maxOperations, long maxBytes) {
-        this(self, callsOf(rpc), rpc::register, maxOperations, maxBytes, Backoff.RANDOM, new SystemScheduler(self));
+    public Router(Environment environment, String self, Rpc rpc, int maxOperations, long maxBytes) {
+        this(
+                self,
+                callsOf(rpc),
+                rpc::register,
+                maxOperations,
+                maxBytes,
+                bound -> environment.random().nextLong(bound),
+                new SystemScheduler(environment, self));
     }
 
     private static Attempts.Calls callsOf(Rpc rpc) {
@@ -377,27 +383,18 @@ public final class Router implements Routes {
      * closes. Blocks until the shards have responded, which usually takes milliseconds, but at most for {@code nanos}
      * nanoseconds.
      */
-    public void leaveSessions(long nanos) {
+    public CompletableFuture<Void> leaveSessions(long nanos) {
         RouteTable routes = table;
-        if (routes == null) {
-            return;
-        }
-        CountDownLatch left = new CountDownLatch(routes.shards().size());
-        for (ShardRoute route : routes.shards()) {
+        List<CompletableFuture<Boolean>> all = new ArrayList<>();
+        for (ShardRoute route : routes == null ? List.<ShardRoute>of() : routes.shards()) {
             ShardClient client = route.client();
-            if (client == null) {
-                left.countDown();
-            } else {
-                client.loop().executeUnlessEnded(() -> client.session().leave(nanos, left::countDown));
+            if (client != null) {
+                CompletableFuture<Boolean> left = new CompletableFuture<>();
+                all.add(left);
+                client.loop().executeUnlessEnded(() -> client.session().leave(nanos, () -> left.complete(true)));
             }
         }
-        try {
-            boolean all = left.await(nanos, TimeUnit.NANOSECONDS);
-            LOG.debug("node {}: {} shards have closed this node's client sessions", self, all ? "all" : "not all");
-        } catch (InterruptedException e) {
-            // The shards eventually expire the sessions on their own.
-            Thread.currentThread().interrupt();
-        }
+        return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new));
     }
 
     /** Makes the blocking calls to the selected shards fail at once, and ends that state for all other shards. */

@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.routing;
 
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -10,10 +9,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServiceGate {
 
-    private static final long POLL_NANOS = 20_000_000L;
-
     private volatile BooleanSupplier condition = () -> true;
-    private volatile @Nullable BooleanSupplier starting;
+    private volatile @Nullable Runnable startupWait;
 
     /** Keeps the gate open only while the condition holds. The condition is evaluated for each request. */
     public void openWhile(BooleanSupplier mayServe) {
@@ -21,16 +18,15 @@ public final class ServiceGate {
     }
 
     /** Makes {@link #awaitStartup} wait while the condition holds, or never again if the condition is null. */
-    public void delayCallsWhile(@Nullable BooleanSupplier isStarting) {
-        starting = isStarting;
+    public void delayCallsWith(@Nullable Runnable wait) {
+        startupWait = wait;
     }
 
     /** Blocks while the node is making progress towards its first request. An interrupt ends the wait and stays set. */
     public void awaitStartup() {
-        for (BooleanSupplier delays = starting;
-                delays != null && !Thread.currentThread().isInterrupted() && delays.getAsBoolean();
-                delays = starting) {
-            LockSupport.parkNanos(POLL_NANOS);
+        Runnable wait = startupWait;
+        if (wait != null) {
+            wait.run();
         }
     }
 

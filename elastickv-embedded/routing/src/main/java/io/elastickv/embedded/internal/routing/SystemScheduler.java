@@ -1,32 +1,25 @@
 package io.elastickv.embedded.internal.routing;
 
-import java.security.SecureRandom;
+import io.elastickv.embedded.internal.common.Environment;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/** The scheduler of a real node. The timer thread exists only while tasks are pending. */
+/** The scheduler in a node's environment. The timer thread exists only while tasks are pending. */
 final class SystemScheduler implements Scheduler {
-    private final SecureRandom identifiers = new SecureRandom();
-    private final ScheduledThreadPoolExecutor timer;
+
+    private final Environment environment;
+    private final ScheduledExecutorService timer;
     private final Map<Object, Runnable> waiting = new ConcurrentHashMap<>();
 
-    SystemScheduler(String node) {
-        timer = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread thread = new Thread(task, "elastickv-" + node + "-timer");
-            thread.setDaemon(true);
-            return thread;
-        });
-        timer.setKeepAliveTime(10, TimeUnit.SECONDS);
-        timer.allowCoreThreadTimeOut(true);
-        timer.setRemoveOnCancelPolicy(true);
+    SystemScheduler(Environment environment, String node) {
+        this.environment = environment;
+        this.timer = environment.newTimer("elastickv-" + node + "-timer");
     }
 
     @Override
@@ -54,22 +47,22 @@ final class SystemScheduler implements Scheduler {
 
     @Override
     public long nanoTime() {
-        return System.nanoTime();
+        return environment.nanoTime();
     }
 
     @Override
     public RandomGenerator random() {
-        return ThreadLocalRandom.current();
+        return environment.random();
     }
 
     @Override
     public long randomId() {
-        return identifiers.nextLong();
+        return environment.secureRandom().nextLong();
     }
 
     @Override
     public BlockingQueue<Runnable> newCallerQueue() {
-        return new LinkedBlockingQueue<>();
+        return environment.newQueue();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.routing;
 
+import io.elastickv.embedded.internal.common.Environment;
 import java.util.concurrent.BlockingQueue;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -10,7 +11,7 @@ import java.util.random.RandomGenerator;
  */
 final class ControllableClock implements Scheduler {
 
-    private final Scheduler system = new SystemScheduler("test");
+    private final Scheduler system = new SystemScheduler(Environment.SYSTEM, "test");
     private LongSupplier nanos = System::nanoTime;
     private LongSupplier wallMillis = System::currentTimeMillis;
 

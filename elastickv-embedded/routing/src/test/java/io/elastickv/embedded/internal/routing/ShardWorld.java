@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.command.ResultCodec;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryCodec;
 import io.elastickv.embedded.internal.command.query.QueryResult;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.raft.ManualLoop;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Owner;
@@ -130,7 +131,7 @@ final class ShardWorld implements AutoCloseable {
                     100_000,
                     1 << 30,
                     bound -> (long) (random.nextDouble() * bound),
-                    new SystemScheduler("test"));
+                    new SystemScheduler(Environment.SYSTEM, "test"));
             router.open(claims, id -> manual.loop());
             routers.add(router);
         }

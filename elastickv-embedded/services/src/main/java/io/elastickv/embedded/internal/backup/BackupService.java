@@ -11,6 +11,7 @@ import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.backup.file.BackupContents;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.routing.RouteTable;
@@ -28,8 +29,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -66,6 +66,7 @@ public final class BackupService implements Backups, AutoCloseable {
      * @param dataDirectory the node's data directory, or null if the node stores no data
      */
     public record Node(
+            Environment environment,
             String name,
             Rpc rpc,
             Supplier<@Nullable RouteTable> routes,
@@ -77,21 +78,18 @@ public final class BackupService implements Backups, AutoCloseable {
             LongSupplier wallMillis) {}
 
     private final Node node;
+    private final Environment environment;
     private final NodeFiles files = NodeFiles.system();
-    private final ThreadPoolExecutor writer;
+    private final ExecutorService writer;
     private final @Nullable ExportServer server;
     private final ScanDirectories scans;
     private volatile boolean closed;
 
     /** Creates the service. If the node stores data, the service immediately starts to serve other nodes. */
     public BackupService(Node node) {
+        this.environment = node.environment;
         this.node = node;
-        this.writer = new ThreadPoolExecutor(1, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-            Thread thread = new Thread(task, "elastickv-" + node.name + "-backup-0");
-            thread.setDaemon(true);
-            return thread;
-        });
-        writer.allowCoreThreadTimeOut(true);
+        this.writer = environment.newPool("elastickv-" + node.name + "-backup", 1);
         Path data = node.dataDirectory;
         scans = new ScanDirectories(
                 data == null ? null : data.resolve("export"), Path.of(System.getProperty("java.io.tmpdir")));
@@ -99,6 +97,7 @@ public final class BackupService implements Backups, AutoCloseable {
             server = null;
         } else {
             server = new ExportServer(
+                    environment,
                     node.shards,
                     new ShardExport.SpoolContext(
                             files, data.resolve("export"), writer, () -> usableBytes(data), RESERVE_BYTES));
@@ -160,7 +159,12 @@ public final class BackupService implements Backups, AutoCloseable {
     }
 
     private Exporter exporter() {
-        return new Exporter(new LeaderCalls(node.rpc::call), files, node.wallMillis, System::nanoTime, this::pause);
+        return new Exporter(
+                new LeaderCalls(environment, node.rpc::call),
+                files,
+                node.wallMillis,
+                environment::nanoTime,
+                this::pause);
     }
 
     private List<ShardRoute> presentShards(RouteTable first) {
@@ -172,7 +176,7 @@ public final class BackupService implements Backups, AutoCloseable {
         if (closed) {
             throw new ExportFailedException("node " + node.name + " is closed");
         }
-        TimeUnit.MILLISECONDS.sleep(millis);
+        environment.sleep(millis);
     }
 
     @Override
@@ -195,7 +199,12 @@ public final class BackupService implements Backups, AutoCloseable {
     }
 
     private Importer importer(Store store, BooleanSupplier givesUp) {
-        return new Importer(files, store, new TokenFloor(store, node.version, node.wallMillis), givesUp);
+        return new Importer(
+                environment,
+                files,
+                store,
+                new TokenFloor(store, node.version, node.wallMillis),
+                () -> store.hasEnded() || givesUp.getAsBoolean());
     }
 
     @Override
@@ -244,12 +253,12 @@ public final class BackupService implements Backups, AutoCloseable {
                 && usableBytes(data) - RESERVE_BYTES >= Runtime.getRuntime().maxMemory();
     }
 
-    private static long deadline(Duration timeout) {
+    private long deadline(Duration timeout) {
         if (timeout.isNegative() || timeout.isZero()) {
             throw new IllegalArgumentException("timeout = " + timeout + ": must be positive");
         }
         // Cap the timeout at a year, which is effectively unlimited and cannot overflow when it is added to the clock.
-        return System.nanoTime()
+        return environment.nanoTime()
                 + (timeout.toDays() > MAX_TIMEOUT_DAYS ? TimeUnit.DAYS.toNanos(MAX_TIMEOUT_DAYS) : timeout.toNanos());
     }
 
@@ -259,12 +268,12 @@ public final class BackupService implements Backups, AutoCloseable {
             if (closed) {
                 throw new UnavailableException("node " + node.name + " is closed");
             }
-            if (System.nanoTime() - deadlineNanos >= 0) {
+            if (environment.nanoTime() - deadlineNanos >= 0) {
                 throw new UnavailableException(
                         "node " + node.name + ": the cluster has not formed or was not reached before the timeout");
             }
             try {
-                TimeUnit.MILLISECONDS.sleep(10);
+                environment.sleep(10);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new UnavailableException("node " + node.name + ": the thread was interrupted", e);
@@ -277,7 +286,7 @@ public final class BackupService implements Backups, AutoCloseable {
     /** Ends exports that have received no request for a while. Call this method about once per second. */
     public void expire() {
         if (server != null) {
-            server.expire(System.nanoTime());
+            server.expire(environment.nanoTime());
         }
     }
 

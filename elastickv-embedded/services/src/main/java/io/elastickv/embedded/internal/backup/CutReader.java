@@ -129,7 +129,7 @@ final class CutReader {
     private Fetched await(Part part) throws ExportFailedException, InterruptedException {
         long sinceNanos = nanoTime.getAsLong();
         long silenceNanos = Math.max(LEAST_SILENCE_NANOS, Math.min(MOST_SILENCE_NANOS, sinceNanos - startNanos));
-        Outcome<Fetched> outcome = LeaderCalls.await(call != null ? call : ask(part));
+        Outcome<Fetched> outcome = calls.await(call != null ? call : ask(part));
         while (true) {
             Fetched fetched = outcome.value();
             if (fetched != null) {
@@ -140,7 +140,7 @@ final class CutReader {
                 throw failure(part, outcome.problem());
             }
             pause.millis(Backoff.RESEND.firstMillis());
-            outcome = LeaderCalls.await(ask(part));
+            outcome = calls.await(ask(part));
         }
     }
 

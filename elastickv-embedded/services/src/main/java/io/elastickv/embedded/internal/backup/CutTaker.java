@@ -19,7 +19,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -174,7 +173,7 @@ final class CutTaker {
                 throw new ExportFailedException("other exports were in progress until the timeout: " + problem);
             }
             // The random pause lets writes proceed and keeps two concurrent exports from colliding repeatedly.
-            pause.millis(ThreadLocalRandom.current().nextLong(freezeMillis / 2, freezeMillis));
+            pause.millis(calls.random().nextLong(freezeMillis / 2, freezeMillis));
         }
         throw new ExportFailedException("could not pause the writes of all shards at the same time in " + ATTEMPTS
                 + " attempts; the last attempt failed: " + problem);
@@ -196,7 +195,7 @@ final class CutTaker {
     /** Waits until the shards are ready and the export has its turn, and then tries once to take the cut. */
     private @Nullable Cut attemptInTurn(long freezeMillis, long deadlineNanos)
             throws ExportFailedException, InterruptedException {
-        long export = ThreadLocalRandom.current().nextLong();
+        long export = calls.random().nextLong();
         try {
             return attemptInTurn(export, freezeMillis, deadlineNanos);
         } finally {
@@ -228,7 +227,7 @@ final class CutTaker {
             int shard = queue.getKey().id();
             boolean keepPlace = false;
             try {
-                Outcome<Standing> outcome = LeaderCalls.await(calls.ask(
+                Outcome<Standing> outcome = calls.await(calls.ask(
                         queue.getValue(),
                         RpcMethods.BACKUP_PREPARE,
                         new Request(turn, shard, BackupProtocol.AWAIT_TURN, prefix),
@@ -293,7 +292,7 @@ final class CutTaker {
                 }
             }
             for (Map.Entry<ShardRoute, CompletableFuture<Outcome<Standing>>> one : asked.entrySet()) {
-                Outcome<Standing> outcome = LeaderCalls.await(one.getValue());
+                Outcome<Standing> outcome = calls.await(one.getValue());
                 if (outcome.value() == null) {
                     missing.add("shard " + one.getKey().id() + ": " + outcome.problem());
                     learn(one.getKey(), outcome);
@@ -392,7 +391,7 @@ final class CutTaker {
                         BackupProtocol::standing)));
         Map<ShardRoute, Standing> granted = new LinkedHashMap<>();
         for (Map.Entry<ShardRoute, CompletableFuture<Outcome<Standing>>> one : asked.entrySet()) {
-            Outcome<Standing> outcome = LeaderCalls.await(one.getValue());
+            Outcome<Standing> outcome = calls.await(one.getValue());
             Standing value = outcome.value();
             if (value == null) {
                 problem = "shard " + one.getKey().id() + ": " + outcome.problem();

@@ -4,6 +4,7 @@ import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Refusal;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Standing;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.Replica;
@@ -59,6 +60,7 @@ final class ExportServer {
     private record Turns(EventLoop loop, CutQueue queue) {}
 
     private final IntFunction<@Nullable ExportableShard> shards;
+    private final Environment environment;
     private final ShardExport.SpoolContext context;
     private final Map<Id, ShardExport> exports = new ConcurrentHashMap<>();
     private final Map<Integer, ViewReservations> reservationsByShard = new ConcurrentHashMap<>();
@@ -71,7 +73,9 @@ final class ExportServer {
      *
      * @param shards looks up this node's replica of a shard
      */
-    ExportServer(IntFunction<@Nullable ExportableShard> shards, ShardExport.SpoolContext context) {
+    ExportServer(
+            Environment environment, IntFunction<@Nullable ExportableShard> shards, ShardExport.SpoolContext context) {
+        this.environment = environment;
         this.shards = shards;
         this.context = context;
     }
@@ -119,7 +123,8 @@ final class ExportServer {
                 return;
             }
             if (shard.excerpt().apply(UnsafeBytes.array(request.prefix())).isEmpty()) {
-                if (!reservationsOf(request.shard()).reserve(request.export(), request.argument(), System.nanoTime())) {
+                if (!reservationsOf(request.shard())
+                        .reserve(request.export(), request.argument(), environment.nanoTime())) {
                     reply.refused("an earlier backup or scan is using the shard");
                     return;
                 }
@@ -148,7 +153,7 @@ final class ExportServer {
     }
 
     private ViewReservations reservationsOf(int shard) {
-        return reservationsByShard.computeIfAbsent(shard, any -> new ViewReservations(System.nanoTime()));
+        return reservationsByShard.computeIfAbsent(shard, any -> new ViewReservations(environment.nanoTime()));
     }
 
     private void awaitTurn(Request request, Replica group, ShardExport.Reply reply) {
@@ -168,11 +173,12 @@ final class ExportServer {
             Id id = new Id(request.export(), request.shard());
             String name = String.format("%016x-%d", request.export(), request.shard());
             ShardExport export = new ShardExport(
+                    environment,
                     name,
                     shard,
                     UnsafeBytes.array(request.prefix()),
                     context,
-                    () -> reservationsOf(request.shard()).viewClosed(System.nanoTime()));
+                    () -> reservationsOf(request.shard()).viewClosed(environment.nanoTime()));
             if (closed || exports.putIfAbsent(id, export) != null) {
                 reply.refused("the export has already started, or the node is closing");
                 return;
@@ -293,7 +299,7 @@ final class ExportServer {
      */
     boolean isReserved(int shard) {
         ViewReservations reservations = reservationsByShard.get(shard);
-        if (reservations != null && reservations.isReserved(System.nanoTime())) {
+        if (reservations != null && reservations.isReserved(environment.nanoTime())) {
             return true;
         }
         for (Map.Entry<Id, ShardExport> export : exports.entrySet()) {

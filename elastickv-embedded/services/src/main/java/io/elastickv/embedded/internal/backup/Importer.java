@@ -21,11 +21,11 @@ import io.elastickv.embedded.internal.backup.file.BackupFormat;
 import io.elastickv.embedded.internal.backup.file.EntryCount;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.call.ScanCalls;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.queue.state.QueueBackups;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
-import io.elastickv.embedded.internal.shared.JdkTimer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -59,6 +59,7 @@ final class Importer {
     private static final int PAGE = 100;
 
     private final NodeFiles files;
+    private final Environment environment;
     private final Store store;
     private final TokenFloor tokens;
     private final BooleanSupplier nodeClosed;
@@ -85,7 +86,8 @@ final class Importer {
                 .expiry(expiresAtMillis == 0 ? Expiry.never() : Expiry.at(Instant.ofEpochMilli(expiresAtMillis)));
     }
 
-    Importer(NodeFiles files, Store store, TokenFloor tokens, BooleanSupplier nodeClosed) {
+    Importer(Environment environment, NodeFiles files, Store store, TokenFloor tokens, BooleanSupplier nodeClosed) {
+        this.environment = environment;
         this.tokens = tokens;
         this.files = files;
         this.store = store;
@@ -109,8 +111,9 @@ final class Importer {
             checkEmpty(deadlineNanos);
         }
         tokens.raise(contents.millisAboveTokens(), deadlineNanos);
-        JdkTimer.start(); // A failed write is repeated after a delay.
-        RepeatedWrites writes = new RepeatedWrites(store.async(), deadlineNanos, nodeClosed);
+
+        RepeatedWrites writes =
+                new RepeatedWrites(environment, store.scheduler()::after, store.async(), deadlineNanos, nodeClosed);
         try (CollectionImport collections = new CollectionImport(store, writes)) {
             listener.accept(progress(0, info));
             Gathering gathering = new Gathering(writes, () -> listener.accept(progress(writes.entriesDone(), info)));
@@ -262,7 +265,7 @@ final class Importer {
     }
 
     private void checkEmpty(byte space, long deadlineNanos) {
-        Duration left = Duration.ofNanos(Math.max(1_000_000, deadlineNanos - System.nanoTime()));
+        Duration left = Duration.ofNanos(Math.max(1_000_000, deadlineNanos - environment.nanoTime()));
         // A scan returns an empty page only at its end.
         ScanPage page = store.withTimeout(left)
                 .await(false, here -> here.future(ScanCalls.scan(space, ScanCursor.START, PAGE)));

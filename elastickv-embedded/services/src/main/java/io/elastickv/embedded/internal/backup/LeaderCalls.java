@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.backup;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Refusal;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
@@ -12,6 +13,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** Sends the exporting node's RPCs to the shard leaders and returns the outcomes as futures. Thread-safe. */
@@ -34,8 +36,10 @@ final class LeaderCalls {
     record Outcome<T>(@Nullable T value, @Nullable Refusal refusal, String problem) {}
 
     private final Rpc rpc;
+    private final Environment environment;
 
-    LeaderCalls(Rpc rpc) {
+    LeaderCalls(Environment environment, Rpc rpc) {
+        this.environment = environment;
         this.rpc = rpc;
     }
 
@@ -91,11 +95,15 @@ final class LeaderCalls {
     }
 
     /** Waits for an RPC to complete. The RPC's own timeout bounds the wait. */
-    static <T> Outcome<T> await(CompletableFuture<Outcome<T>> call) throws InterruptedException {
+    <T> Outcome<T> await(CompletableFuture<Outcome<T>> call) throws InterruptedException {
         try {
-            return call.get(1, TimeUnit.HOURS);
+            return environment.get(call, TimeUnit.HOURS.toNanos(1));
         } catch (ExecutionException | TimeoutException e) {
             throw new IllegalStateException("an RPC neither succeeded nor timed out", e);
         }
+    }
+
+    RandomGenerator random() {
+        return environment.random();
     }
 }

@@ -5,10 +5,12 @@ import io.elastickv.api.NotAppliedException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.common.Backoff;
+import io.elastickv.embedded.internal.common.Environment;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +33,8 @@ final class RepeatedWrites {
     interface Write extends Function<AsyncKeyValueStore, CompletableFuture<Integer>> {}
 
     private final AsyncKeyValueStore store;
+    private final Environment environment;
+    private final BiConsumer<Long, Runnable> timer;
     private final long deadlineNanos;
     private final BooleanSupplier nodeClosed;
 
@@ -42,6 +46,7 @@ final class RepeatedWrites {
     private boolean unknown;
     private boolean acknowledged;
     private boolean stopped;
+    private CompletableFuture<Boolean> progress = new CompletableFuture<>();
     private @Nullable RuntimeException failure;
 
     /**
@@ -49,7 +54,14 @@ final class RepeatedWrites {
      *
      * @param nodeClosed reports whether the node is closed, in which case writes are not retried
      */
-    RepeatedWrites(AsyncKeyValueStore store, long deadlineNanos, BooleanSupplier nodeClosed) {
+    RepeatedWrites(
+            Environment environment,
+            BiConsumer<Long, Runnable> timer,
+            AsyncKeyValueStore store,
+            long deadlineNanos,
+            BooleanSupplier nodeClosed) {
+        this.environment = environment;
+        this.timer = timer;
         this.store = store;
         this.nodeClosed = nodeClosed;
         this.deadlineNanos = deadlineNanos;
@@ -61,8 +73,8 @@ final class RepeatedWrites {
      * @throws RuntimeException the exception of a write that has failed permanently
      */
     void add(int entries, int writeBytes, Write write) {
+        awaitUntil(MAX_WRITES - 1, Math.max(0, MAX_BYTES - writeBytes));
         synchronized (this) {
-            awaitUntil(MAX_WRITES - 1, Math.max(0, MAX_BYTES - writeBytes));
             writes++;
             bytes += writeBytes;
         }
@@ -74,7 +86,7 @@ final class RepeatedWrites {
      *
      * @throws RuntimeException the exception of a write that has failed permanently
      */
-    synchronized void awaitAll() {
+    void awaitAll() {
         awaitUntil(0, 0);
     }
 
@@ -94,41 +106,38 @@ final class RepeatedWrites {
     }
 
     /** Stops retrying and waits for the attempts in flight, each of which has a timeout. */
-    synchronized void stop() {
-        stopped = true;
-        boolean interrupted = false;
-        while (writes > 0) {
-            try {
-                wait();
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
+    void stop() {
+        synchronized (this) {
+            stopped = true;
         }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
+        CompletableFuture<Boolean> next;
+        while ((next = progressUnless(() -> writes == 0)) != null) {
+            environment.join(next);
         }
     }
 
-    private synchronized void awaitUntil(int mostWrites, long mostBytes) {
-        boolean interrupted = false;
-        while (failure == null && !interrupted && (writes > mostWrites || bytes > mostBytes)) {
-            try {
-                wait();
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                interrupted = true;
+    /** Returns a future for the end of the next write, or null if the condition holds. Only one thread may wait. */
+    private synchronized @Nullable CompletableFuture<Boolean> progressUnless(BooleanSupplier condition) {
+        progress = new CompletableFuture<>();
+        return condition.getAsBoolean() ? null : progress;
+    }
+
+    private void awaitUntil(int mostWrites, long mostBytes) {
+        CompletableFuture<Boolean> next;
+        while ((next = progressUnless(() -> failure != null || (writes <= mostWrites && bytes <= mostBytes))) != null) {
+            if (!environment.await(next, Long.MAX_VALUE)) {
+                throw new UnavailableException("the thread was interrupted");
             }
         }
-        if (failure != null) {
-            throw failure;
-        }
-        if (interrupted) {
-            throw new UnavailableException("the thread was interrupted");
+        synchronized (this) {
+            if (failure != null) {
+                throw failure;
+            }
         }
     }
 
     private void attempt(int entries, int writeBytes, Write write) {
-        Duration left = Duration.ofNanos(Math.max(1_000_000, deadlineNanos - System.nanoTime()));
+        Duration left = Duration.ofNanos(Math.max(1_000_000, deadlineNanos - environment.nanoTime()));
         CompletableFuture<Integer> unused = write.apply(store.withTimeout(left.compareTo(ATTEMPT) < 0 ? left : ATTEMPT))
                 .whenComplete((expiredEntries, thrown) -> {
                     if (thrown == null) {
@@ -145,7 +154,7 @@ final class RepeatedWrites {
         expired += expiredEntries;
         writes--;
         bytes -= writeBytes;
-        notifyAll();
+        progress.complete(true);
     }
 
     private void failed(int entries, int writeBytes, Write write, Throwable thrown) {
@@ -159,17 +168,16 @@ final class RepeatedWrites {
             if (stopped
                     || nodeClosed.getAsBoolean()
                     || Importer.isFinal(cause)
-                    || System.nanoTime() - deadlineNanos >= 0) {
+                    || environment.nanoTime() - deadlineNanos >= 0) {
                 if (failure == null) {
                     failure = cause instanceof RuntimeException known ? known : new IllegalStateException(cause);
                 }
                 writes--;
                 bytes -= writeBytes;
-                notifyAll();
+                progress.complete(true);
                 return;
             }
         }
-        CompletableFuture.delayedExecutor(pauseMillis, TimeUnit.MILLISECONDS)
-                .execute(() -> attempt(entries, writeBytes, write));
+        timer.accept(TimeUnit.MILLISECONDS.toNanos(pauseMillis), () -> attempt(entries, writeBytes, write));
     }
 }

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.backup;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Fetched;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Standing;
 import io.elastickv.embedded.internal.backup.file.FileProblems;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.contract.FreezeCallback;
@@ -56,6 +57,7 @@ final class ShardExport {
             NodeFiles files, Path directory, Executor writer, LongSupplier usableBytes, long reserveBytes) {}
 
     private final String name;
+    private final Environment environment;
     private final ExportableShard shard;
     private final Replica group;
     private final SpoolContext context;
@@ -83,7 +85,14 @@ final class ShardExport {
      * @param name the name that is used in log messages and for the temporary file
      * @param onViewClosed is called when the export has read all entries of a copy-on-write view and closes the view
      */
-    ShardExport(String name, ExportableShard shard, byte[] prefix, SpoolContext context, Runnable onViewClosed) {
+    ShardExport(
+            Environment environment,
+            String name,
+            ExportableShard shard,
+            byte[] prefix,
+            SpoolContext context,
+            Runnable onViewClosed) {
+        this.environment = environment;
         this.onViewClosed = onViewClosed;
         this.prefix = prefix;
         this.name = name;
@@ -95,7 +104,7 @@ final class ShardExport {
 
     /** Records a request for this export, which restarts its idle timeout. */
     void touch() {
-        touchedNanos = System.nanoTime();
+        touchedNanos = environment.nanoTime();
     }
 
     /** Returns whether this export has received no request for {@code nanos}. */

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.backup.BackupProtocol.Refusal;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Standing;
 import io.elastickv.embedded.internal.backup.CutTaker.Cut;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.transport.RpcCallback;
@@ -108,7 +109,7 @@ class CutTakerTest {
     private Cut take(long leadersTimeoutNanos, long timeoutNanos) throws Exception {
         long now = nanoTime();
         return new CutTaker(
-                        new LeaderCalls(this::call),
+                        new LeaderCalls(Environment.SYSTEM, this::call),
                         () -> List.copyOf(shards),
                         Bytes.empty(),
                         1,

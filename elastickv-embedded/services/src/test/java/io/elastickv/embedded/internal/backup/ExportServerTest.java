@@ -11,6 +11,7 @@ import io.elastickv.embedded.internal.backup.BackupProtocol.Refusal;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Standing;
 import io.elastickv.embedded.internal.backup.file.EntryBlock;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.raft.ReplicaFixture;
@@ -62,6 +63,7 @@ class ExportServerTest {
     void lead() {
         replica = new ReplicaFixture(directory, "n1", "n2", "n3");
         server = new ExportServer(
+                Environment.SYSTEM,
                 shard -> shard == SHARD
                         ? new ExportableShard(
                                 replica.group, () -> busy, this::capture, prefix -> Optional.empty(), Set::of, Set::of)

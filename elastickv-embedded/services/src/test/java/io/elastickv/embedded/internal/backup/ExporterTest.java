@@ -9,6 +9,7 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Fetched;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Request;
 import io.elastickv.embedded.internal.backup.BackupProtocol.Standing;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.routing.ShardRoute;
@@ -92,7 +93,7 @@ class ExporterTest {
 
     private void export() {
         new Exporter(
-                        new LeaderCalls(this::call),
+                        new LeaderCalls(Environment.SYSTEM, this::call),
                         NodeFiles.system(),
                         () -> 0,
                         this::now,

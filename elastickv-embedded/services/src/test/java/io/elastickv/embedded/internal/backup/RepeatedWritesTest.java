@@ -9,12 +9,14 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.common.Environment;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,7 +38,13 @@ class RepeatedWritesTest {
     private volatile boolean nodeClosed;
 
     private RepeatedWrites writes(long nanos) {
-        return new RepeatedWrites(STORE, System.nanoTime() + nanos, () -> nodeClosed);
+        return new RepeatedWrites(
+                Environment.SYSTEM,
+                (delay, task) -> CompletableFuture.delayedExecutor(delay, TimeUnit.NANOSECONDS)
+                        .execute(task),
+                STORE,
+                System.nanoTime() + nanos,
+                () -> nodeClosed);
     }
 
     private static CompletableFuture<Integer> failed(RuntimeException e) {

@@ -12,6 +12,7 @@ import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.node.NodeStack;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
@@ -213,6 +214,7 @@ final class ElasticHost implements NodeStack.Host {
     @Override
     public ShardCheckpoints checkpointsOf(int group, ShardStateMachine machine, CheckpointDirectory directory) {
         return new ShardCheckpoints(
+                Environment.SYSTEM,
                 group,
                 machine,
                 directory,

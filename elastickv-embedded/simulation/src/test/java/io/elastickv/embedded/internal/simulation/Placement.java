@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.simulation;
 
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.placement.catalog.CatalogException;
 import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
@@ -51,6 +52,7 @@ final class Placement implements EventSink {
         Simulation simulation = process.simulation;
         sight = new RecordingObservations(host.stack.sight());
         driver = new PlacementDriver(
+                Environment.SYSTEM,
                 host.stack.store(),
                 simulation.mutation.observations(host, sight),
                 host.stack.actions(),

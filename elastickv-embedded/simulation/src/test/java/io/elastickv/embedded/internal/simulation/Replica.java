@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.command.query.RangePage;
 import io.elastickv.embedded.internal.command.query.RangeQuery;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.replica.ShardRecovery;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
@@ -87,6 +88,7 @@ final class Replica implements StateMachine, GroupListener {
                 process.node.wallMillis(),
                 simulation.random.split());
         checkpoints = new ShardCheckpoints(
+                Environment.SYSTEM,
                 groupId,
                 machine,
                 directory,

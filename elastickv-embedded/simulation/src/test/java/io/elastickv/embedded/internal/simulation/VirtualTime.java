@@ -5,11 +5,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The virtual clock and the queue of future events. Events that are due at the same time run in scheduling order. */
-final class VirtualTime {
+public final class VirtualTime {
 
-    static final long MICRO = 1_000;
-    static final long MILLI = 1_000_000;
-    static final long SECOND = 1_000_000_000;
+    public static final long MICRO = 1_000;
+    public static final long MILLI = 1_000_000;
+    public static final long SECOND = 1_000_000_000;
 
     private long[] at = new long[256];
     private long[] order = new long[256];
@@ -21,19 +21,19 @@ final class VirtualTime {
     private long eventsRun;
 
     /** Returns the nanoseconds since the start of the simulation. */
-    long now() {
+    public long now() {
         return nowNanos;
     }
 
-    long eventsRun() {
+    public long eventsRun() {
         return eventsRun;
     }
 
-    void after(long delayNanos, Runnable action) {
+    public void after(long delayNanos, Runnable action) {
         at(nowNanos + delayNanos, action);
     }
 
-    void at(long nanos, Runnable action) {
+    public void at(long nanos, Runnable action) {
         if (size == at.length) {
             at = Arrays.copyOf(at, 2 * size);
             order = Arrays.copyOf(order, 2 * size);
@@ -56,7 +56,7 @@ final class VirtualTime {
      * Runs the next event and returns true if that event is due by {@code endNanos}. Otherwise, advances the clock to
      * {@code endNanos} and returns false.
      */
-    boolean runNext(long endNanos) {
+    public boolean runNext(long endNanos) {
         if (size == 0 || at[0] > endNanos) {
             nowNanos = Math.max(nowNanos, endNanos);
             return false;

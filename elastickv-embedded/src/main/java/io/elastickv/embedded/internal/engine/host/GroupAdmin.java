@@ -8,7 +8,6 @@ import io.elastickv.embedded.internal.common.NodeNames;
 import io.elastickv.embedded.internal.engine.ConsensusEngine;
 import io.elastickv.embedded.internal.node.AbstractClusterAdmin;
 import io.elastickv.embedded.internal.node.NodeServices;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.control.ControlClient;
 import io.elastickv.embedded.internal.routing.Router;
 import java.time.Duration;
@@ -57,11 +56,11 @@ final class GroupAdmin extends AbstractClusterAdmin {
      * behind.
      */
     private void awaitLocalView(String node, boolean member, long deadlineNanos) {
-        long startNanos = System.nanoTime();
+        long startNanos = environment.nanoTime();
         long waitNanos = Math.min(deadlineNanos - startNanos, LOCAL_VIEW_NANOS);
         while (route(GroupRoute.GROUP).replicas().contains(node) != member
-                && System.nanoTime() - startNanos < waitNanos) {
-            if (!Waiting.pause(2)) {
+                && environment.nanoTime() - startNanos < waitNanos) {
+            if (!environment.pause(2)) {
                 return;
             }
         }

@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.engine.host;
 
 import io.elastickv.api.ClusterLoads;
+import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.engine.EngineRoster;
-import io.elastickv.embedded.internal.node.AbstractClusterAdmin;
 import io.elastickv.embedded.internal.node.control.ControlClient;
 import io.elastickv.embedded.internal.placement.load.LoadInfos;
 import io.elastickv.embedded.internal.placement.load.LoadReport;
@@ -68,7 +68,7 @@ final class GroupLoads {
 
     /** Returns the measurements of the nodes that answer in time. */
     private LoadTable collect(Duration timeout, long nowMillis) {
-        long deadlineNanos = AbstractClusterAdmin.deadline(timeout);
+        long deadlineNanos = control.environment().nanoTime() + Timeouts.nanos(timeout);
         LoadTable table = new LoadTable();
 
         for (String node : roster.up()) {

@@ -92,17 +92,21 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
             NodeConfig config, BatchingRpc rpc, Function<EngineHost, E> engineFactory, Consumer<AutoCloseable> undo) {
         String self = config.name();
         this.config = config;
-        this.lifecycle = new Lifecycle(self);
-        this.threads = new NodeThreads(self, () -> false);
+        this.lifecycle = new Lifecycle(config.environment(), self);
+        this.threads = new NodeThreads(config.environment(), self, () -> false);
         undo.accept(threads);
         Callbacks callbacks = new Callbacks(config, threads);
         this.events = new EventDispatcher(callbacks.executor());
-        SteadyClock steady = new SteadyClock(config.wallMillis(), System::nanoTime);
+        SteadyClock steady = new SteadyClock(config.wallMillis(), config.environment()::nanoTime);
         this.clock = new MajorityClock(new JumpFilteringClock(config.wallMillis(), steady), steady);
         this.loop = new EventLoop(
                 "elastickv-" + self + "-loop-0", null, clock, new LoopSurroundings(rpc, callbacks.completing()));
         this.router = new Router(
-                self, rpc, config.calls().maxOperations(), config.calls().maxOperationBytes());
+                config.environment(),
+                self,
+                rpc,
+                config.calls().maxOperations(),
+                config.calls().maxOperationBytes());
         undo.accept(() -> router.shutDown("the node did not start"));
         // A node that cannot store data in this JVM must fail before the engine creates a directory.
         MemoryGuard memory = config.storageless() ? null : GroupStorage.checkedMemory(config);
@@ -138,7 +142,7 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
         ServiceContext context = new ServiceContext(
                 config, rpc, router, shards, threads, callbacks, engine.version(), this::clusterIdText);
         this.services = new NodeServices(context);
-        ControlClient control = new ControlClient(rpc);
+        ControlClient control = new ControlClient(config.environment(), rpc);
         this.loads = new GroupLoads(storage == null ? null : storage.loadReporter(), rpc, roster, control, steady);
         GroupAdmin admin = new GroupAdmin(self, router, services, control, engine);
         this.view = new GroupView(context, control, events, admin, engine, loads, lifecycle::failure);
@@ -199,7 +203,7 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
         if (known != null) {
             known.trouble(diagnosis.missingLeader());
         }
-        router.expireWaiting(System.nanoTime(), diagnosis::startup);
+        router.expireWaiting(config.environment().nanoTime(), diagnosis::startup);
     }
 
     /** Returns the ID that the protocol gave the cluster, or 0 if this node has not entered a cluster yet. */
@@ -364,7 +368,7 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
     /** Ends this node's client sessions, and gives up the leadership. Both steps need a leader. */
     private void leave(boolean serving) {
         if (serving && engine.status().leader() != null) {
-            router.leaveSessions(LEAVE_SESSIONS_NANOS);
+            config.environment().await(router.leaveSessions(LEAVE_SESSIONS_NANOS), LEAVE_SESSIONS_NANOS);
             withStorage(local -> local.handOver(roster));
         }
     }

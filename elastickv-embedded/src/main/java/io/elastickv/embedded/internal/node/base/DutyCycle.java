@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.node.base;
 
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
@@ -32,11 +31,6 @@ public final class DutyCycle {
     public DutyCycle(LongSupplier nanos, LongConsumer sleep) {
         this.nanos = nanos;
         this.sleep = sleep;
-    }
-
-    /** Creates a duty cycle that uses the system clock and initially does not pause. */
-    public static DutyCycle steady() {
-        return new DutyCycle(System::nanoTime, LockSupport::parkNanos);
     }
 
     /** Sets the length of each pause as a multiple of the preceding period of work. Zero disables pauses. */

@@ -2,15 +2,14 @@ package io.elastickv.embedded.internal.node.base;
 
 import io.elastickv.embedded.internal.client.CallbackBatcher;
 import io.elastickv.embedded.internal.raft.EventLoop;
-import io.elastickv.embedded.internal.transport.ClusterChannel;
-import io.elastickv.embedded.internal.transport.WireLoop;
+import io.elastickv.embedded.internal.transport.NodeChannel;
 
 /**
  * Connects an event loop to the network and to the application's callers. An idle loop waits for network input. The
  * loop flushes outgoing messages and callbacks in batches. Messages to peers are flushed first, so that the peers can
  * start their work while the callbacks run.
  */
-record LoopSurroundings(ClusterChannel channel, WireLoop wires, CallbackBatcher callbacks)
+record LoopSurroundings(NodeChannel channel, NodeChannel.Poller wires, CallbackBatcher callbacks)
         implements EventLoop.Surroundings {
 
     @Override

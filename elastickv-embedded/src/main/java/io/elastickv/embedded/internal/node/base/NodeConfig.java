@@ -40,6 +40,7 @@ public record NodeConfig(
         Calls calls,
         Placement placement,
         Deployment deployment,
+        NodeEnvironment environment,
         LongSupplier wallMillis) {
 
     /**

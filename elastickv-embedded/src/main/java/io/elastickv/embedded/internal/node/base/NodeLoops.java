@@ -3,8 +3,7 @@ package io.elastickv.embedded.internal.node.base;
 import io.elastickv.embedded.internal.client.CallbackBatcher;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
-import io.elastickv.embedded.internal.transport.ClusterChannel;
-import io.elastickv.embedded.internal.transport.WireLoop;
+import io.elastickv.embedded.internal.transport.NodeChannel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -14,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class NodeLoops implements AutoCloseable {
 
     private final List<EventLoop> loops = new ArrayList<>();
+    private final NodeEnvironment environment;
 
     /**
      * Creates the loops, which do not run until {@link #start} is called.
@@ -27,13 +27,15 @@ public final class NodeLoops implements AutoCloseable {
             NodeConfig config,
             @Nullable NodeLog log,
             LongSupplier wallMillis,
-            ClusterChannel channel,
+            NodeChannel channel,
             CallbackBatcher callbacks) {
+        this.environment = config.environment();
         for (int i = 0; i < config.consensus().eventLoops(); i++) {
-            WireLoop wires = channel.addLoop();
+            NodeChannel.Poller wires = channel.addLoop();
             EventLoop loop = new EventLoop(
                     "elastickv-" + config.name() + "-loop-" + i,
                     log,
+                    environment::nanoTime,
                     wallMillis,
                     new LoopSurroundings(channel, wires, callbacks));
             wires.runBy(loop);
@@ -47,7 +49,7 @@ public final class NodeLoops implements AutoCloseable {
     }
 
     public void start() {
-        loops.forEach(EventLoop::start);
+        loops.forEach(environment::start);
     }
 
     /** Returns the loop that runs the given group. */

@@ -1,19 +1,15 @@
 package io.elastickv.embedded.internal.node.base;
 
+import io.elastickv.embedded.internal.common.Environment;
 import java.io.UncheckedIOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,8 +20,10 @@ public final class NodeThreads implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeThreads.class);
 
     private final ScheduledExecutorService control;
+    private final Environment environment;
     private final ExecutorService readers;
-    private final ExecutorService callbacks;
+    private final ExecutorService callbackPool;
+    private final Executor callbacks;
     private final ExecutorService background;
     private final ExecutorService serving;
     private final ScheduledExecutorService placement;
@@ -36,52 +34,42 @@ public final class NodeThreads implements AutoCloseable {
     private final EssentialTasks essential = new EssentialTasks();
 
     /** Creates the pools. {@code idle} returns whether all shards of the node are quiescent. */
-    public NodeThreads(String node, BooleanSupplier idle) {
+    public NodeThreads(Environment environment, String node, BooleanSupplier idle) {
+        this.environment = environment;
         this.periodic = new PeriodicTasks(idle);
-        ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(1, named(node, "control"));
-        scheduler.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        scheduler.setContinueExistingPeriodicTasksAfterShutdownPolicy(false);
-        scheduler.setRemoveOnCancelPolicy(true);
-        this.control = scheduler;
+        this.control = environment.newTimer(name(node, "control"));
         this.readers = pool(node, "reader", 2);
         // One thread for checkpoints, which are written one at a time, and one for snapshots from other nodes.
         this.background = pool(node, "background", 2);
         this.serving = pool(node, "serving", 1);
-        ScheduledThreadPoolExecutor driving = new ScheduledThreadPoolExecutor(1, named(node, "placement"));
-        driving.setContinueExistingPeriodicTasksAfterShutdownPolicy(false);
-        this.placement = driving;
+        this.placement = environment.newTimer(name(node, "placement"));
         this.driverRequests = pool(node, "driver", 8);
         this.splits = pool(node, "split", 1);
         this.upkeep = pool(node, "upkeep", 1);
         // Each task of this executor runs a batch of the application's callbacks. A callback may block for a long time,
         // so each task gets its own thread. Normally one or two threads are in use. Tasks are run even after shutdown,
         // because a caller may be waiting for the result.
-        ThreadFactory calling = named(node, "callback");
-        this.callbacks = new ThreadPoolExecutor(
-                0,
-                Integer.MAX_VALUE,
-                10,
-                TimeUnit.SECONDS,
-                new SynchronousQueue<>(),
-                calling,
-                (task, ended) -> calling.newThread(task).start());
+        this.callbackPool = pool(node, "callback", Environment.UNBOUNDED);
+        this.callbacks = task -> {
+            try {
+                callbackPool.execute(task);
+            } catch (RejectedExecutionException e) {
+                environment.startThread(name(node, "callback"), task);
+            }
+        };
     }
 
-    private static ExecutorService pool(String node, String role, int threads) {
-        ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                threads, threads, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), named(node, role));
-        pool.allowCoreThreadTimeOut(true);
-        return pool;
+    private ExecutorService pool(String node, String role, int threads) {
+        return environment.newPool(name(node, role), threads);
+    }
+
+    private static String name(String node, String role) {
+        return "elastickv-" + node + "-" + role;
     }
 
     /** Returns a factory of daemon threads that are named after a node and a role. */
     public static ThreadFactory named(String node, String role) {
-        AtomicInteger next = new AtomicInteger();
-        return task -> {
-            Thread thread = new Thread(task, "elastickv-" + node + "-" + role + "-" + next.getAndIncrement());
-            thread.setDaemon(true);
-            return thread;
-        };
+        return Environment.daemons(name(node, role));
     }
 
     /** Returns the executor for queries that may take a long time. */
@@ -123,7 +111,7 @@ public final class NodeThreads implements AutoCloseable {
     }
 
     /** Returns the executor that completes futures and calls listeners. It never rejects a task. */
-    public ExecutorService callbacks() {
+    public Executor callbacks() {
         return callbacks;
     }
 
@@ -237,7 +225,7 @@ public final class NodeThreads implements AutoCloseable {
         splits.shutdown();
         upkeep.shutdownNow();
         readers.shutdown();
-        callbacks.shutdown();
+        callbackPool.shutdown();
         try {
             // The waits are bounded because a user's callback may block forever.
             readers.awaitTermination(2, TimeUnit.SECONDS);

@@ -1,8 +1,10 @@
 package io.elastickv.embedded.internal.node.base;
 
+import io.elastickv.embedded.internal.common.Environment;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
@@ -17,13 +19,16 @@ public final class TrackedExecutor implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(TrackedExecutor.class);
 
     private final Executor target;
+    private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
+    private final Environment environment;
 
     // Guarded by this.
     private final Set<Task> unstarted = new LinkedHashSet<>();
     private int tasks;
     private boolean closed;
 
-    public TrackedExecutor(Executor target) {
+    public TrackedExecutor(Environment environment, Executor target) {
+        this.environment = environment;
         this.target = target;
     }
 
@@ -95,7 +100,9 @@ public final class TrackedExecutor implements Executor {
 
     public synchronized void end() {
         tasks--;
-        notifyAll();
+        if (closed && tasks == 0) {
+            finished.complete(true);
+        }
     }
 
     /**
@@ -117,27 +124,10 @@ public final class TrackedExecutor implements Executor {
                 LOG.warn("a background task failed while its replica was closing", e);
             }
         }
-        return awaitTasks(nanos);
+        return isIdle() || environment.await(finished, nanos);
     }
 
-    private synchronized boolean awaitTasks(long nanos) {
-        long deadline = System.nanoTime() + nanos;
-        boolean interrupted = false;
-        while (tasks > 0) {
-            long left = (deadline - System.nanoTime()) / 1_000_000;
-            if (left <= 0) {
-                break;
-            }
-            try {
-                wait(left);
-            } catch (InterruptedException e) {
-                interrupted = true;
-                break;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+    private synchronized boolean isIdle() {
         return tasks == 0;
     }
 }

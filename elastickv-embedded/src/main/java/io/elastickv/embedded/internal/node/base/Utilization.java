@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.node.base;
 
 import io.elastickv.embedded.internal.raft.log.NodeLog;
-import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.NodeChannel;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -51,15 +51,15 @@ public final class Utilization implements DoubleSupplier {
     }
 
     /** Creates a meter for a node with the given event loops, log and channel. */
-    public static Utilization of(NodeLoops loops, NodeLog log, ClusterChannel channel) {
+    public static Utilization of(NodeEnvironment environment, NodeLoops loops, NodeLog log, NodeChannel channel) {
         Supplier<long[]> waited = () -> {
-            long now = System.nanoTime();
+            long now = environment.nanoTime();
             return LongStream.concat(
                             LongStream.of(loops.waitedNanos()),
                             LongStream.of(now - log.saturatedNanos(), now - channel.saturatedNanos()))
                     .toArray();
         };
-        return new Utilization(waited, Processors::inUse, System::nanoTime);
+        return new Utilization(waited, environment::processorUse, environment::nanoTime);
     }
 
     /**

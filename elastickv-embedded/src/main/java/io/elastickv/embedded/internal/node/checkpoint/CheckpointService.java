@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
@@ -19,7 +20,8 @@ public final class CheckpointService {
     private final NodeConfig.Storage storage;
     private final NodeThreads threads;
     private final CheckpointMetrics figures = new CheckpointMetrics();
-    private final DutyCycle pace = DutyCycle.steady();
+    private final Environment environment;
+    private final DutyCycle pace;
     private final SnapshotFetcher fetcher;
     private final Checkpointer checkpointer;
     private final SnapshotServer server;
@@ -40,7 +42,9 @@ public final class CheckpointService {
             IntFunction<@Nullable ShardCheckpoints> filesOf) {
         this.storage = config.storage();
         this.threads = threads;
-        this.fetcher = new SnapshotFetcher(rpc::call, threads::after, System::nanoTime, SnapshotMemory.of(config));
+        this.environment = config.environment();
+        this.pace = new DutyCycle(environment::nanoTime, environment::park);
+        this.fetcher = new SnapshotFetcher(rpc::call, threads::after, environment::nanoTime, SnapshotMemory.of(config));
         this.checkpointer = new Checkpointer(
                 log,
                 replicas,
@@ -48,13 +52,13 @@ public final class CheckpointService {
                 pace,
                 threads.background(),
                 () -> threads.control(this::poll),
-                System::nanoTime);
+                environment::nanoTime);
         this.server = new SnapshotServer(
                 filesOf,
                 checkpointer::request,
                 threads.serving(),
                 threads::after,
-                System::nanoTime,
+                environment::nanoTime,
                 storage.snapshotBytesPerSecond(),
                 figures);
         server.register(rpc::register);
@@ -63,6 +67,7 @@ public final class CheckpointService {
     /** Creates the object that writes and fetches the checkpoints of one replica. */
     public ShardCheckpoints of(int group, ShardStateMachine machine, CheckpointDirectory directory) {
         return new ShardCheckpoints(
+                environment,
                 group,
                 machine,
                 directory,
@@ -71,7 +76,7 @@ public final class CheckpointService {
                 storage.checkpoints().retained(),
                 pace,
                 figures,
-                System::nanoTime);
+                environment::nanoTime);
     }
 
     /** Returns the component that decides when checkpoints are written. */

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.node.base.TrackedExecutor;
@@ -73,6 +74,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
      * @param nanos the monotonic clock
      */
     public ShardCheckpoints(
+            Environment environment,
             int group,
             ShardStateMachine machine,
             CheckpointDirectory directory,
@@ -86,7 +88,7 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         this.machine = machine;
         this.directory = directory;
         this.fetcher = fetcher;
-        this.background = new TrackedExecutor(background);
+        this.background = new TrackedExecutor(environment, background);
         this.retained = retained;
         this.pace = pace;
         this.figures = figures;

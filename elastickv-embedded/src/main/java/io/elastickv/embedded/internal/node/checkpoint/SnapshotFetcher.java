@@ -22,7 +22,7 @@ public final class SnapshotFetcher {
     /** Sends RPCs to other nodes without blocking. */
     @FunctionalInterface
     public interface Calls {
-        /** See {@code NodeRpc.call}. */
+        /** See {@code Rpc.call}. */
         void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
     }
 

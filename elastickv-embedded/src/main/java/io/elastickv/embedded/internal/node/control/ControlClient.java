@@ -6,8 +6,8 @@ import io.elastickv.api.ReplicaInfo;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
@@ -29,16 +29,16 @@ import org.jspecify.annotations.Nullable;
 public class ControlClient {
 
     private final ReplicaChanges.Calls calls;
-    private final Waiting waiting;
+    private final Environment environment;
 
     /** Creates a client that sends its requests through {@code rpc}. */
-    public ControlClient(Rpc rpc) {
-        this(rpc::call, Waiting.REAL);
+    public ControlClient(Environment environment, Rpc rpc) {
+        this(rpc::call, environment);
     }
 
-    ControlClient(ReplicaChanges.Calls calls, Waiting waiting) {
+    ControlClient(ReplicaChanges.Calls calls, Environment environment) {
         this.calls = calls;
-        this.waiting = waiting;
+        this.environment = environment;
     }
 
     /** Returns the handler that answers a request without the network, or null to send the request. */
@@ -118,7 +118,7 @@ public class ControlClient {
      */
     public byte @Nullable [] ask(String node, int method, byte[] request, long deadlineNanos) {
         CompletableFuture<byte[]> future = new CompletableFuture<>();
-        long nanos = Math.max(1, Math.min(deadlineNanos - waiting.nanos(), 1_000_000_000L));
+        long nanos = Math.max(1, Math.min(deadlineNanos - environment.nanoTime(), 1_000_000_000L));
         RpcHandler handler = localHandler(node, method);
         if (handler != null) {
             Responder responder = Responders.to(future);
@@ -139,12 +139,16 @@ public class ControlClient {
             });
         }
         try {
-            return waiting.get(future, nanos);
+            return environment.get(future, nanos);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return null;
         } catch (ExecutionException | TimeoutException e) {
             return null; // The caller retries until its deadline.
         }
+    }
+
+    public final Environment environment() {
+        return environment;
     }
 }

@@ -7,8 +7,8 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.placement.load.MemoryReport;
 import io.elastickv.embedded.internal.placement.plan.model.DataSize;
@@ -66,13 +66,13 @@ public final class ControlProtocol extends ControlClient {
             String self,
             ReplicaChanges.Calls calls,
             BiConsumer<Integer, RpcHandler> register,
-            Waiting waiting,
+            Environment environment,
             Map<Integer, ShardHost> shards,
             ReplicaChanges changes,
             Executor readers,
             SlotMoves.Sizes sizes,
             ClusterVersion version) {
-        super(calls, waiting);
+        super(calls, environment);
         this.changes = changes;
         this.self = self;
         this.calls = calls;

@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.node.control;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.replica.LocalGroups;
-import io.elastickv.embedded.internal.transport.NodeRpc;
+import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
@@ -23,11 +23,11 @@ public final class Departure {
     private static final byte[] NOTHING = {};
 
     private final Peers peers;
-    private final NodeRpc rpc;
+    private final Rpc rpc;
     private final ControlProtocol control;
 
     /** Registers the handler for the announcements of other nodes. */
-    public Departure(Peers peers, LocalGroups groups, NodeRpc rpc, ControlProtocol control) {
+    public Departure(Peers peers, LocalGroups groups, Rpc rpc, ControlProtocol control) {
         this.peers = peers;
         this.rpc = rpc;
         this.control = control;

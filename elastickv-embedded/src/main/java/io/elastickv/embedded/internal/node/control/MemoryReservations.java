@@ -11,7 +11,7 @@ import io.elastickv.embedded.internal.placement.plan.model.DataSize;
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom;
 import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom.Margin;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
-import io.elastickv.embedded.internal.transport.NodeRpc;
+import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
@@ -84,7 +84,7 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
      * Starts answering requests to reserve memory. The requests are handled on {@code executor}, because measuring the
      * memory use of the process reads a file.
      */
-    public void register(NodeRpc rpc, Executor executor) {
+    public void register(Rpc rpc, Executor executor) {
         rpc.register(RpcMethods.RESERVE_MEMORY, (from, payload, responder) -> {
             Request request = ByteReader.decodeNext(
                     "a request for memory",

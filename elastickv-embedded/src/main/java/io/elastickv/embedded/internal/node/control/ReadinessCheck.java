@@ -4,8 +4,8 @@ import io.elastickv.api.Readiness;
 import io.elastickv.api.ReplicaInfo;
 import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.common.Backoff;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.GroupName;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.plan.model.AutomationSwitches;
@@ -44,6 +44,7 @@ public final class ReadinessCheck {
     private static final long ANSWER_NANOS = 200_000_000L;
 
     private final String self;
+    private final Environment environment;
     /**
      * Returns a new health tracker for each Raft group, by group ID. The map is empty until the cluster has formed. The
      * argument tells whether the node to be checked is storage-less (stores no data).
@@ -84,6 +85,7 @@ public final class ReadinessCheck {
 
     private ReadinessCheck(
             String self, Router router, ControlClient control, Function<Boolean, Map<Integer, GroupHealth>> trackers) {
+        this.environment = control.environment();
         this.self = self;
         this.trackers = trackers;
         this.router = router;
@@ -96,7 +98,7 @@ public final class ReadinessCheck {
      * @param storageless whether the node is known to store no data, so that no replica is expected on it
      */
     public Readiness of(String node, boolean storageless, Duration timeout) {
-        long began = System.nanoTime();
+        long began = environment.nanoTime();
         long deadlineNanos = began + Math.min(Timeouts.nanos(timeout), MAX_CHECK_NANOS);
         Map<Integer, GroupHealth> groups = trackers.apply(storageless);
         if (groups.isEmpty()) {
@@ -107,12 +109,12 @@ public final class ReadinessCheck {
         do {
             open.entrySet().removeIf(group -> {
                 GroupHealth health = group.getValue();
-                health.heard(ask(group.getKey(), deadlineNanos), Duration.ofNanos(System.nanoTime() - began));
+                health.heard(ask(group.getKey(), deadlineNanos), Duration.ofNanos(environment.nanoTime() - began));
                 return health.isWhole() || (health.missing(node) == null && health.needed(node) == null);
             });
         } while (!open.isEmpty()
-                && System.nanoTime() - deadlineNanos < 0
-                && Waiting.pause(Backoff.QUICK.firstMillis()));
+                && environment.nanoTime() - deadlineNanos < 0
+                && environment.pause(Backoff.QUICK.firstMillis()));
         List<String> missing = new ArrayList<>();
         List<String> needed = new ArrayList<>();
         groups.forEach((group, health) -> {
@@ -193,7 +195,7 @@ public final class ReadinessCheck {
     private @Nullable List<ReplicaInfo> ask(int group, long deadlineNanos) {
         ShardRoute route = router.route(group);
         String leader = route == null ? null : route.leader();
-        long latestNanos = System.nanoTime() + ANSWER_NANOS;
+        long latestNanos = environment.nanoTime() + ANSWER_NANOS;
         return leader == null
                 ? null
                 : control.replication(leader, group, latestNanos - deadlineNanos < 0 ? latestNanos : deadlineNanos);

@@ -52,7 +52,7 @@ public final class ReplicaChanges {
      */
     private static final int MISSING_CHECK_PASSES = 5;
 
-    /** Sends an RPC to a node, like {@link io.elastickv.embedded.internal.transport.NodeRpc}. */
+    /** Sends an RPC to a node, like {@link io.elastickv.embedded.internal.transport.Rpc}. */
     public interface Calls {
         void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
     }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.directory;
 
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.files.DirectoryLock;
 import io.elastickv.embedded.internal.files.DirectoryLostException;
 import io.elastickv.embedded.internal.files.FileErrors;
@@ -11,8 +12,6 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -94,15 +93,22 @@ public abstract class DataDirectory implements AutoCloseable {
      *     must exist too
      */
     protected DataDirectory(
-            Path directory, String name, DirectoryLock lock, Engine engine, int format, List<String> data)
+            Environment environment,
+            Path directory,
+            String name,
+            DirectoryLock lock,
+            Engine engine,
+            int format,
+            List<String> data)
             throws IOException {
         this.directory = directory;
         this.lock = lock;
         Path file = directory.resolve(IDENTITY);
-        Identity stored =
-                Files.exists(file) ? readIdentity(directory, name, engine, format) : newIdentity(directory, data);
+        Identity stored = Files.exists(file)
+                ? readIdentity(directory, name, engine, format)
+                : newIdentity(environment, directory, data);
         nodeId = stored.nodeId;
-        incarnation = Math.max(stored.incarnation + 1, System.currentTimeMillis());
+        incarnation = Math.max(stored.incarnation + 1, environment.wallMillis());
         String text = CheckedText.seal(engine.kind + " " + format + "\nname=" + name + "\nnodeId=" + nodeId
                 + "\nincarnation=" + incarnation + "\n");
         CheckedText.replace(directory, IDENTITY, text);
@@ -201,14 +207,12 @@ public abstract class DataDirectory implements AutoCloseable {
         return new Identity(id, Long.parseLong(count));
     }
 
-    private static Identity newIdentity(Path directory, List<String> data) {
+    private static Identity newIdentity(Environment environment, Path directory, List<String> data) {
         if (data.stream().map(directory::resolve).anyMatch(Files::exists)) {
             throw new IllegalStateException("dataDirectory = " + directory + ": the directory has data but no file '"
                     + IDENTITY + "'; restore that file, or give the node an empty directory");
         }
-        byte[] random = new byte[16];
-        new SecureRandom().nextBytes(random);
-        return new Identity(HexFormat.of().formatHex(random), 0);
+        return new Identity(environment.randomHex(16), 0);
     }
 
     /** Returns whether the data directory has at least one segment file of a write-ahead log. */

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.directory;
 
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.DirectoryReplacement;
 import io.elastickv.embedded.internal.placement.catalog.Member;
@@ -40,6 +41,7 @@ public final class Identities {
     }
 
     private final String self;
+    private final Environment environment;
     private final @Nullable String nodeId;
     private final Keeper keeper;
     private final LongSupplier wallMillis;
@@ -53,7 +55,13 @@ public final class Identities {
      * @param refused receives the reason if this node is excluded from the cluster
      */
     public Identities(
-            String self, @Nullable String nodeId, Keeper keeper, LongSupplier wallMillis, Consumer<String> refused) {
+            Environment environment,
+            String self,
+            @Nullable String nodeId,
+            Keeper keeper,
+            LongSupplier wallMillis,
+            Consumer<String> refused) {
+        this.environment = environment;
         this.self = self;
         this.nodeId = nodeId;
         this.keeper = keeper;
@@ -107,7 +115,12 @@ public final class Identities {
         ClusterLayout known = Objects.requireNonNull(layout);
         for (String node : nodes) {
             if (!String.valueOf(known.nodeIdOf(node)).endsWith(NONE)) {
-                String none = UUID.randomUUID().toString().substring(0, NODE_ID_DIGITS - NONE.length()) + NONE;
+                String none = new UUID(
+                                        environment.secureRandom().nextLong(),
+                                        environment.secureRandom().nextLong())
+                                .toString()
+                                .substring(0, NODE_ID_DIGITS - NONE.length())
+                        + NONE;
                 known = known.succeeded(node, none, wallMillis.getAsLong());
             }
         }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.directory;
 
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -47,7 +48,7 @@ public final class LeaseMark {
      *
      * @throws IllegalStateException if the wait is interrupted, or if the file cannot be created or deleted
      */
-    static void settle(Path directory, NodeFiles files, boolean leases, long longestNanos) {
+    static void settle(Environment environment, Path directory, NodeFiles files, boolean leases, long longestNanos) {
         Path file = directory.resolve(FILE);
         try {
             if (files.exists(file) == leases) {
@@ -60,7 +61,7 @@ public final class LeaseMark {
                         "dataDirectory = {}: the node last ran with leaseReads;"
                                 + " waiting until all leader leases have expired",
                         directory);
-                TimeUnit.NANOSECONDS.sleep(longestNanos);
+                environment.sleep(TimeUnit.NANOSECONDS.toMillis(longestNanos));
                 files.delete(file);
             }
             files.forceDirectory(directory);

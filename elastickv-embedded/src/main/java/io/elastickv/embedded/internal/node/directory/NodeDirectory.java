@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.directory;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.files.DirectoryLock;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
@@ -65,8 +66,9 @@ public final class NodeDirectory extends DataDirectory implements ReplicaRecords
     private int replicasFormat = HeldReplicas.VERSION;
     private @Nullable HeldReplicas lastSaved;
 
-    private NodeDirectory(Path directory, String name, DirectoryLock lock, int version) throws IOException {
-        super(directory, name, lock, Engine.BUILT_IN, VERSION, List.of(WAL, LAYOUT, HeldReplicas.FILE));
+    private NodeDirectory(Environment environment, Path directory, String name, DirectoryLock lock, int version)
+            throws IOException {
+        super(environment, directory, name, lock, Engine.BUILT_IN, VERSION, List.of(WAL, LAYOUT, HeldReplicas.FILE));
         this.directory = directory;
         this.name = name;
         this.savedVersion = version;
@@ -79,10 +81,10 @@ public final class NodeDirectory extends DataDirectory implements ReplicaRecords
      * @throws IllegalStateException if the directory is in use, contains another node's data, or cannot be used; the
      *     message says what to do
      */
-    public static NodeDirectory open(Path directory, String nodeName) {
+    public static NodeDirectory open(Environment environment, Path directory, String nodeName) {
         return lock(directory, Engine.BUILT_IN, lock -> {
             moveLeftClusterAside(directory);
-            NodeDirectory opened = new NodeDirectory(directory, nodeName, lock, readVersion(directory));
+            NodeDirectory opened = new NodeDirectory(environment, directory, nodeName, lock, readVersion(directory));
             checkLog(directory);
             return opened;
         });

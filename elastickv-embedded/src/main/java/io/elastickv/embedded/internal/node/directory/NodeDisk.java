@@ -37,9 +37,11 @@ public record NodeDisk(
             return new NodeDisk(null, null);
         }
         checkStorageEngine(config);
-        NodeDirectory directory = NodeDirectory.open(config.storage().dataDirectory(), config.name());
+        NodeDirectory directory =
+                NodeDirectory.open(config.environment(), config.storage().dataDirectory(), config.name());
         try {
             LeaseMark.settle(
+                    config.environment(),
                     directory.path(),
                     directory.files(),
                     config.consensus().leaseReads(),
@@ -52,11 +54,12 @@ public record NodeDisk(
             }
             return new NodeDisk(
                     directory,
-                    NodeLog.open(NodeLogOptions.of(directory.wal(), config.name())
-                            .withFiles(directory.logFiles())
-                            .withDurability(SyncMode.valueOf(
-                                    config.storage().durability().name()))
-                            .withSegmentBytes(config.storage().segmentBytes())));
+                    config.environment()
+                            .openLog(NodeLogOptions.of(directory.wal(), config.name())
+                                    .withFiles(directory.logFiles())
+                                    .withDurability(SyncMode.valueOf(
+                                            config.storage().durability().name()))
+                                    .withSegmentBytes(config.storage().segmentBytes())));
         } catch (LogException e) {
             closeQuietly(directory);
             // The API promises a single exception type for every problem with the directory.

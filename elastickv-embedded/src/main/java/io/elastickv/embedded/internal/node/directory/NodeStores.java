@@ -102,7 +102,7 @@ public final class NodeStores implements AutoCloseable {
         Path directory = config.storage().dataDirectory();
         return config.storesOnDisk() && directory != null
                 ? MemoryGuard.ofDisk(config.name(), () -> DiskSpace.of(directory), memoryLimit)
-                : MemoryGuard.of(config.name(), config.engine(), memoryLimit);
+                : config.environment().newMemoryGuard(config.name(), config.engine(), memoryLimit);
     }
 
     /** Creates an empty state machine. The catalog is small and read on event loops, so it always stays in memory. */

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.disposable;
 
+import io.elastickv.embedded.internal.common.Environment;
 import java.util.Set;
 
 /**
@@ -17,12 +18,15 @@ final class CallerShedding {
     private static final long AFTER_STALL_NANOS = 3_000_000_000L;
 
     private final NodeAccess node;
+    private final Environment environment;
     private final RecordStore records;
     private final MeetingLoop loop;
-    private long untilNanos = System.nanoTime();
+    private long untilNanos;
     private boolean active;
 
     CallerShedding(NodeAccess node, RecordStore records, MeetingLoop loop) {
+        this.environment = node.context().config().environment();
+        this.untilNanos = environment.nanoTime();
         this.node = node;
         this.records = records;
         this.loop = loop;
@@ -30,7 +34,7 @@ final class CallerShedding {
 
     /** Must be called several times per second. */
     void tick() {
-        long now = System.nanoTime();
+        long now = environment.nanoTime();
         if (records.isStalled()) {
             untilNanos = now + AFTER_STALL_NANOS;
         }

@@ -28,7 +28,7 @@ public final class EndWatch {
         if (place == null || !context.config().storageless()) {
             return;
         }
-        RecordStore records = RecordStore.standalone(place);
+        RecordStore records = RecordStore.standalone(context.config().environment(), place);
         AtomicBoolean reading = new AtomicBoolean();
         context.threads().every(CHECK_MILLIS, () -> {
             ClusterLayout layout = membership.layout();

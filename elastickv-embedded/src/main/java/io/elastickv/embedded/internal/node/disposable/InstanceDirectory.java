@@ -1,7 +1,9 @@
 package io.elastickv.embedded.internal.node.disposable;
 
 import io.elastickv.embedded.MeetingPlace;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.files.DirectoryLock;
+import io.elastickv.embedded.internal.node.base.NodeEnvironment;
 import io.elastickv.embedded.internal.node.directory.DataDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.State;
@@ -31,6 +33,7 @@ public final class InstanceDirectory {
     private static final Duration LONGEST_START = Duration.ofHours(1);
 
     private final @Nullable MeetingPlace place;
+    private final Environment environment;
 
     /** Whether to wait for the meeting place. A configured directory can be used without an answer. */
     private boolean patient;
@@ -39,7 +42,8 @@ public final class InstanceDirectory {
     private @Nullable IOException unavailable;
     private @Nullable ClusterRecord record;
 
-    private InstanceDirectory(@Nullable MeetingPlace place) {
+    private InstanceDirectory(Environment environment, @Nullable MeetingPlace place) {
+        this.environment = environment;
         this.place = place;
     }
 
@@ -50,15 +54,16 @@ public final class InstanceDirectory {
      * @param name the configured name, or null
      * @throws IllegalStateException if the directory cannot be used
      */
-    public static Path choose(@Nullable Path configured, @Nullable String name, @Nullable MeetingPlace place) {
-        return choose(configured, name, place, Path.of(System.getProperty("java.io.tmpdir")));
-    }
-
-    /** Returns the directory to start with, given the parent of all temporary directories. */
-    static Path choose(@Nullable Path configured, @Nullable String name, @Nullable MeetingPlace place, Path parent) {
-        InstanceDirectory choice = new InstanceDirectory(place);
+    public static Path choose(
+            NodeEnvironment environment,
+            @Nullable Path configured,
+            @Nullable String name,
+            @Nullable MeetingPlace place) {
+        InstanceDirectory choice = new InstanceDirectory(environment, place);
         try {
-            Path directory = configured == null ? choice.temporary(parent, name) : choice.prepared(configured);
+            Path directory = configured == null
+                    ? choice.temporary(environment.temporaryDirectory(), name)
+                    : choice.prepared(configured);
             if (place != null && !DataDirectory.hasNode(directory)) {
                 NodeDirectory.arbitratePairs(directory);
             }
@@ -85,7 +90,7 @@ public final class InstanceDirectory {
     }
 
     private Path temporary(Path parent, @Nullable String name) throws IOException {
-        Path fresh = Files.createTempDirectory(parent, PREFIX);
+        Path fresh = Files.createTempDirectory(parent, PREFIX + environment.randomHex(2));
         UserPrincipal user = Files.getOwner(fresh);
         Path chosen = fresh;
         patient = true;
@@ -120,7 +125,7 @@ public final class InstanceDirectory {
             }
 
             if (!NodeDirectory.hasCluster(left)) {
-                discardIfAbandoned(left);
+                discardIfAbandoned(environment, left);
                 return false;
             }
             try (DirectoryLock lock = DirectoryLock.tryLock(left)) {
@@ -143,12 +148,13 @@ public final class InstanceDirectory {
     }
 
     /** Deletes a temporary directory whose node has ended before it joined a cluster. */
-    private static void discardIfAbandoned(Path left) {
+    private static void discardIfAbandoned(Environment environment, Path left) {
         try {
             // A node locks its directory before it writes its identity. Until then, only the directory's age tells an
             // ended node from a starting node.
             Instant modified = Files.getLastModifiedTime(left).toInstant();
-            if (!DataDirectory.hasNode(left) && modified.plus(LONGEST_START).isAfter(Instant.now())) {
+            if (!DataDirectory.hasNode(left)
+                    && modified.plus(LONGEST_START).isAfter(Instant.ofEpochMilli(environment.wallMillis()))) {
                 return;
             }
             try (DirectoryLock lock = DirectoryLock.tryLock(left)) {
@@ -202,8 +208,8 @@ public final class InstanceDirectory {
             asked = true;
             try {
                 record = patient
-                        ? RecordLookups.patiently(place, unchanged -> {})
-                        : RecordStore.standalone(place).read();
+                        ? RecordLookups.patiently(environment, place, unchanged -> {})
+                        : RecordStore.standalone(environment, place).read();
             } catch (IOException e) {
                 unavailable = e;
                 LOG.debug("The meeting place cannot tell whether an earlier directory is still needed.", e);
@@ -226,7 +232,7 @@ public final class InstanceDirectory {
      * start cannot detect a removal from the record, which also lacks a member that joined while the meeting place was
      * down.
      */
-    static void discardReplaced(Path own, ClusterLayout current) {
+    static void discardReplaced(Environment environment, Path own, ClusterLayout current) {
         if (!isTemporary(own)) {
             return;
         }
@@ -237,7 +243,7 @@ public final class InstanceDirectory {
                     continue;
                 }
                 if (!NodeDirectory.hasCluster(left)) {
-                    discardIfAbandoned(left);
+                    discardIfAbandoned(environment, left);
                 } else if (isReplaced(left, current)) {
                     discard(left);
                 }

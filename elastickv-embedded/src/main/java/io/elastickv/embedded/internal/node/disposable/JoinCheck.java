@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.node.disposable;
 
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.OncePerInterval;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.membership.JoinProtocol.Join;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import java.io.IOException;
@@ -49,7 +48,7 @@ final class JoinCheck implements Function<Join, Answer> {
             if (records == null
                     || !join.listed()
                     || lists(records, join)
-                    || (Waiting.pause(RELIST_MILLIS) && lists(records, join))) {
+                    || (context.config().environment().pause(RELIST_MILLIS) && lists(records, join))) {
                 return Answer.DONE;
             }
         } catch (IOException e) {
@@ -77,7 +76,7 @@ final class JoinCheck implements Function<Join, Answer> {
     }
 
     private String warn(Join join, String reason) {
-        if (warnings.tryAcquire(System.nanoTime())) {
+        if (warnings.tryAcquire(context.config().environment().nanoTime())) {
             LOG.warn(
                     "node {} does not admit node {} at {}: {}",
                     context.config().name(),

@@ -7,6 +7,7 @@ import io.elastickv.api.MemoryInfo;
 import io.elastickv.embedded.internal.backup.StreamedBackup;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.LossMarker;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.routing.Completion;
 import io.elastickv.embedded.internal.routing.Router;
@@ -38,12 +39,14 @@ final class LocalBackups {
     private static final long FULL_NANOS = 20_000_000_000L;
 
     private final NodeAccess node;
+    private final Environment environment;
     private final Path directory;
     private final Path incoming;
     private final AtomicLong exports = new AtomicLong();
     private final Durations<Boolean> fullness = new Durations<>();
 
     LocalBackups(NodeAccess node, Path dataDirectory) {
+        this.environment = node.context().config().environment();
         this.node = node;
         this.directory = dataDirectory.resolve(DIRECTORY);
         this.incoming = directory.resolve("incoming");
@@ -161,7 +164,7 @@ final class LocalBackups {
             List<CompletableFuture<CommandResult>> marked = router.openTable().shards().stream()
                     .map(shard -> mark(router, shard.id(), floorMillis))
                     .toList();
-            marked.forEach(CompletableFuture::join);
+            marked.forEach(environment::join);
         }
         if (Files.exists(incoming)) {
             try {
@@ -181,13 +184,17 @@ final class LocalBackups {
 
     private synchronized boolean staysFull() {
         boolean full = node.memory().get().map(MemoryInfo::full).orElse(false);
-        return fullness.lasting(Set.of(full), FULL_NANOS, System.nanoTime()).contains(true);
+        return fullness.lasting(Set.of(full), FULL_NANOS, environment.nanoTime())
+                .contains(true);
     }
 
-    private static CompletableFuture<CommandResult> mark(Router router, int shard, long floorMillis) {
+    private CompletableFuture<CommandResult> mark(Router router, int shard, long floorMillis) {
         CompletableFuture<CommandResult> marked = new CompletableFuture<>();
         router.writeTo(
-                shard, new LossMarker(floorMillis), System.nanoTime() + RESTORE_TIMEOUT.toNanos(), new Completion<>() {
+                shard,
+                new LossMarker(floorMillis),
+                environment.nanoTime() + RESTORE_TIMEOUT.toNanos(),
+                new Completion<>() {
                     @Override
                     public void success(CommandResult result) {
                         marked.complete(result);

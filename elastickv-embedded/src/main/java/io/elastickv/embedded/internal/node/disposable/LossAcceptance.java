@@ -5,12 +5,12 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Backoff;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
-import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
@@ -29,7 +29,8 @@ public final class LossAcceptance {
     private static final long ATTEMPT_NANOS = 20_000_000_000L;
 
     private final NodeConfig config;
-    private final ClusterChannel channel;
+    private final Environment environment;
+    private final NodeChannel channel;
     private final Supplier<Answer> here;
 
     /**
@@ -38,6 +39,7 @@ public final class LossAcceptance {
      * @param deployment supplies this node's part in the protocol, or null if the node has none
      */
     public LossAcceptance(NodeContext context, Supplier<@Nullable NodeDeployment> deployment) {
+        this.environment = context.config().environment();
         this.config = context.config();
         this.channel = context.channel();
         this.here = () -> {
@@ -54,7 +56,7 @@ public final class LossAcceptance {
 
     /** Retries until the decision is recorded, and returns a description of the loss. */
     public String accept(Duration timeout) {
-        long deadlineNanos = System.nanoTime() + Timeouts.nanos(timeout);
+        long deadlineNanos = environment.nanoTime() + Timeouts.nanos(timeout);
         while (true) {
             Answer answer = config.storageless() ? askSeeds(deadlineNanos) : here.get();
             if (answer.state() == Answer.State.DONE) {
@@ -63,7 +65,7 @@ public final class LossAcceptance {
             if (answer.state() == Answer.State.REFUSED) {
                 throw new InvalidRequestException(InvalidRequestException.Reason.INVALID_ARGUMENT, answer.text());
             }
-            if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(Backoff.STANDARD.firstMillis())) {
+            if (environment.nanoTime() - deadlineNanos >= 0 || !environment.pause(Backoff.STANDARD.firstMillis())) {
                 throw new UnavailableException("the loss was not accepted within " + timeout + ": " + answer.text());
             }
         }
@@ -75,7 +77,7 @@ public final class LossAcceptance {
         String refusals = String.join("; ", channel.refusals());
         Answer best = Answer.later("none of " + seeds + " answers" + (refusals.isEmpty() ? "" : "; " + refusals));
         for (PeerAddress seed : seeds) {
-            Answer answer = ask(seed, Math.max(1, Math.min(ATTEMPT_NANOS, deadlineNanos - System.nanoTime())));
+            Answer answer = ask(seed, Math.max(1, Math.min(ATTEMPT_NANOS, deadlineNanos - environment.nanoTime())));
             if (answer != null && answer.state() == Answer.State.DONE) {
                 return answer;
             }
@@ -101,6 +103,6 @@ public final class LossAcceptance {
                 result.complete(Optional.empty());
             }
         });
-        return result.join().orElse(null);
+        return environment.join(result).orElse(null);
     }
 }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.disposable;
 
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
@@ -23,10 +24,12 @@ import org.jspecify.annotations.Nullable;
 final class NewcomerReadiness {
 
     private final NodeAccess node;
+    private final Environment environment;
     private volatile @Nullable Long joinedNanos;
     private volatile boolean complete;
 
     NewcomerReadiness(NodeAccess node) {
+        this.environment = node.context().config().environment();
         this.node = node;
     }
 
@@ -43,11 +46,11 @@ final class NewcomerReadiness {
         }
         Long since = joinedNanos;
         if (since == null) {
-            since = System.nanoTime();
+            since = environment.nanoTime();
             joinedNanos = since;
         }
         // The planner gives up after the same time, for example if the node has no memory to spare.
-        boolean overdue = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - since) >= HandOverRule.NEWCOMER_MILLIS;
+        boolean overdue = TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - since) >= HandOverRule.NEWCOMER_MILLIS;
         String problem = overdue ? null : missing(catalog);
         complete = problem == null;
         return problem;

@@ -3,11 +3,11 @@ package io.elastickv.embedded.internal.node.disposable;
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.Peers;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
@@ -17,13 +17,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,10 +57,10 @@ public final class NodeDeployment {
         this.config = access.context().config();
         this.settings = config.deployment();
         this.node = new RunningNode(access);
-        this.jobs = Executors.newCachedThreadPool(NodeThreads.named(config.name(), "meeting"));
+        this.jobs = config.environment().newPool("elastickv-" + config.name() + "-meeting", Environment.UNBOUNDED);
         this.readiness = new NewcomerReadiness(access);
         this.startMillis = config.wallMillis().getAsLong();
-        Surroundings around = new Surroundings(node, settings, Waiting.REAL, config.wallMillis(), jobs);
+        Surroundings around = new Surroundings(node, settings, config.environment(), config.wallMillis(), jobs);
         MeetingPlace place = settings.meetingPlace();
         NodeConfig.Contacts contacts = config.network().contacts();
         RecordStore records = place == null
@@ -72,9 +68,9 @@ public final class NodeDeployment {
                 : new RecordStore(
                         place,
                         jobs,
-                        Waiting.REAL,
+                        config.environment(),
                         config.wallMillis(),
-                        UUID.randomUUID().toString());
+                        config.environment().randomHex(16));
         this.loop = records == null
                 ? null
                 : new MeetingLoop(
@@ -90,7 +86,7 @@ public final class NodeDeployment {
         }
         if (settings.disposable() && loop != null) {
             access.context().router().gate().openWhile(loop::mayServe);
-            access.context().router().gate().delayCallsWhile(loop.startup()::isProgressing);
+            access.context().router().gate().delayCallsWith(loop.startup()::await);
         }
     }
 
@@ -126,7 +122,7 @@ public final class NodeDeployment {
         meeting.tick();
         Objects.requireNonNull(shedding).tick();
         if (meeting.startup().isOver()) {
-            access.context().router().gate().delayCallsWhile(null);
+            access.context().router().gate().delayCallsWith(null);
         }
     }
 
@@ -141,7 +137,7 @@ public final class NodeDeployment {
                 && !layout.members().equals(sweptMembers)
                 && access.watch().missing().isEmpty()) {
             sweptMembers = layout.members();
-            jobs.execute(() -> InstanceDirectory.discardReplaced(directory(), layout));
+            jobs.execute(() -> InstanceDirectory.discardReplaced(config.environment(), directory(), layout));
         }
     }
 
@@ -149,7 +145,8 @@ public final class NodeDeployment {
         long bytes = access.memory().get().map(MemoryInfo::storedBytes).orElse(0L);
         // Writing the checkpoint and loading it take about as long as the transfer itself.
         long seconds = 2 * bytes / config.storage().snapshotBytesPerSecond();
-        if (seconds > settings.handOverTimeout().toSeconds() && sizeWarnings.tryAcquire(System.nanoTime())) {
+        if (seconds > settings.handOverTimeout().toSeconds()
+                && sizeWarnings.tryAcquire(config.environment().nanoTime())) {
             LOG.warn(
                     "node {} stores {} MB. Copying that takes about {} s, but a stop has only {} s. A rollout that"
                             + " starts new instances first is not affected, but other stops may leave too few replicas."
@@ -242,9 +239,9 @@ public final class NodeDeployment {
             // A founder whose claim to the record may just have taken effect holds only what the backup holds.
             return true;
         }
-        long beganNanos = System.nanoTime();
+        long beganNanos = config.environment().nanoTime();
         boolean saved = await(handOver.start(), settings.handOverTimeout().toNanos());
-        long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
+        long millis = TimeUnit.NANOSECONDS.toMillis(config.environment().nanoTime() - beganNanos);
         if (saved) {
             LOG.info("node {} has handed its data over in {} ms", config.name(), millis);
         } else {
@@ -259,15 +256,8 @@ public final class NodeDeployment {
         return saved;
     }
 
-    private static boolean await(CompletableFuture<Boolean> result, long nanos) {
-        try {
-            return result.get(nanos, TimeUnit.NANOSECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return false;
-        } catch (ExecutionException | TimeoutException e) {
-            return false;
-        }
+    private boolean await(CompletableFuture<Boolean> result, long nanos) {
+        return config.environment().await(result, nanos) && result.join();
     }
 
     /** Ends the protocol's threads, and deletes data that was handed over. The node must be closed. */

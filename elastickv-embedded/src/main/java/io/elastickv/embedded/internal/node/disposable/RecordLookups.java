@@ -3,11 +3,9 @@ package io.elastickv.embedded.internal.node.disposable;
 import io.elastickv.embedded.Discovery;
 import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.common.Backoff;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.meeting.JdbcMeetingPlace;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import java.io.IOException;
-import java.security.SecureRandom;
-import java.util.HexFormat;
 import java.util.function.Consumer;
 
 /** Reads the meeting place for a node that is not running yet, or that stores no data. The methods block. */
@@ -25,10 +23,10 @@ public final class RecordLookups {
      *
      * @throws IllegalArgumentException if the database product is not supported
      */
-    public static void checkSupported(MeetingPlace place) {
+    public static void checkSupported(Environment environment, MeetingPlace place) {
         if (place instanceof JdbcMeetingPlace database) {
             try {
-                RecordStore.standalone(place)
+                RecordStore.standalone(environment, place)
                         .call(database::whyUnsupported, CHECK_NANOS)
                         .ifPresent(reason -> {
                             throw new IllegalArgumentException("meetingPlace: " + reason);
@@ -40,8 +38,8 @@ public final class RecordLookups {
     }
 
     /** Returns a source of the members' addresses. */
-    public static Discovery discovery(MeetingPlace place) {
-        RecordStore records = RecordStore.standalone(place);
+    public static Discovery discovery(Environment environment, MeetingPlace place) {
+        RecordStore records = RecordStore.standalone(environment, place);
         return () -> records.read().members().stream()
                 .map(ClusterRecord.Instance::address)
                 .toList();
@@ -52,13 +50,12 @@ public final class RecordLookups {
      *
      * @throws IllegalStateException if the meeting place stays unavailable
      */
-    public static String sharedSecret(MeetingPlace place) {
-        byte[] random = new byte[SECRET_BYTES];
-        new SecureRandom().nextBytes(random);
+    public static String sharedSecret(Environment environment, MeetingPlace place) {
+        String secret = environment.randomHex(SECRET_BYTES);
         try {
-            return patiently(place, record -> {
+            return patiently(environment, place, record -> {
                         if (record.secret.isEmpty()) {
-                            record.secret = HexFormat.of().formatHex(random);
+                            record.secret = secret;
                         }
                     })
                     .secret;
@@ -70,14 +67,15 @@ public final class RecordLookups {
     }
 
     /** Changes the record, and waits for a while if the meeting place is unavailable. */
-    static ClusterRecord patiently(MeetingPlace place, Consumer<ClusterRecord> change) throws IOException {
-        RecordStore records = RecordStore.standalone(place);
-        long deadlineNanos = System.nanoTime() + PATIENCE_NANOS;
+    static ClusterRecord patiently(Environment environment, MeetingPlace place, Consumer<ClusterRecord> change)
+            throws IOException {
+        RecordStore records = RecordStore.standalone(environment, place);
+        long deadlineNanos = environment.nanoTime() + PATIENCE_NANOS;
         while (true) {
             try {
                 return records.update(change);
             } catch (IOException e) {
-                if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(Backoff.SLOW.firstMillis())) {
+                if (environment.nanoTime() - deadlineNanos >= 0 || !environment.pause(Backoff.SLOW.firstMillis())) {
                     throw e;
                 }
             }

@@ -1,13 +1,12 @@
 package io.elastickv.embedded.internal.node.disposable;
 
 import io.elastickv.embedded.MeetingPlace;
-import io.elastickv.embedded.internal.node.base.Waiting;
+import io.elastickv.embedded.internal.common.Environment;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
-import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -42,7 +41,7 @@ final class RecordStore {
 
     private final MeetingPlace place;
     private final Executor executor;
-    private final Waiting waiting;
+    private final Environment environment;
     private final LongSupplier wallMillis;
     private final String writer;
     private final Semaphore calls = new Semaphore(MAX_CALLS);
@@ -60,27 +59,23 @@ final class RecordStore {
      * @param executor runs the calls to the meeting place, each on its own thread
      * @param writer a word that no other process uses
      */
-    RecordStore(MeetingPlace place, Executor executor, Waiting waiting, LongSupplier wallMillis, String writer) {
+    RecordStore(
+            MeetingPlace place, Executor executor, Environment environment, LongSupplier wallMillis, String writer) {
         this.place = place;
         this.executor = executor;
-        this.waiting = waiting;
+        this.environment = environment;
         this.wallMillis = wallMillis;
         this.writer = writer;
     }
 
     /** Returns a store for use outside a running node. */
-    static RecordStore standalone(MeetingPlace place) {
-        Executor threads = task -> {
-            Thread thread = new Thread(task, "elastickv-meeting-place");
-            thread.setDaemon(true);
-            thread.start();
-        };
+    static RecordStore standalone(Environment environment, MeetingPlace place) {
         return new RecordStore(
                 place,
-                threads,
-                Waiting.REAL,
-                System::currentTimeMillis,
-                UUID.randomUUID().toString());
+                task -> environment.startThread("elastickv-meeting-place", task),
+                environment,
+                environment::wallMillis,
+                environment.randomHex(16));
     }
 
     MeetingPlace place() {
@@ -94,7 +89,7 @@ final class RecordStore {
     /** Returns whether a call has been waiting for a while, for example for a connection from a pool. */
     boolean isStalled() {
         Long oldest = callNanos.peek();
-        return oldest != null && waiting.nanos() - oldest >= STALL_NANOS;
+        return oldest != null && environment.nanoTime() - oldest >= STALL_NANOS;
     }
 
     ClusterRecord read() throws IOException {
@@ -148,7 +143,7 @@ final class RecordStore {
         boolean started = false;
         try {
             executor.execute(() -> {
-                Long beganNanos = waiting.nanos();
+                Long beganNanos = environment.nanoTime();
                 try {
                     callNanos.add(beganNanos);
                     result.complete(Objects.requireNonNull(call.call(), "the meeting place returned null"));
@@ -160,7 +155,7 @@ final class RecordStore {
                 }
             });
             started = true;
-            return waiting.get(result, timeoutNanos);
+            return environment.get(result, timeoutNanos);
         } catch (ExecutionException e) {
             throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
         } catch (RejectedExecutionException e) {

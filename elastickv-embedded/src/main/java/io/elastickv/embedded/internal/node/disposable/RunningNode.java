@@ -6,7 +6,6 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.node.base.Peers;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
@@ -34,8 +33,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
@@ -235,7 +232,7 @@ final class RunningNode implements LocalNode {
             }
         });
         while (!opened.isDone() || !hasFullVersion()) {
-            if (hasEnded() || !Waiting.pause(5)) {
+            if (hasEnded() || !config.environment().pause(5)) {
                 throw new IOException("the node has ended");
             }
         }
@@ -285,14 +282,14 @@ final class RunningNode implements LocalNode {
     /** Runs a task on the event loop of each replica, and returns whether all tasks have finished in time. */
     private boolean onEachReplica(BiConsumer<ShardHost, Runnable> task) {
         List<ShardHost> hosts = List.copyOf(context.hosts().values());
-        CountDownLatch left = new CountDownLatch(hosts.size());
-        hosts.forEach(host -> host.loop().executeUnlessEnded(() -> task.accept(host, left::countDown)));
-        try {
-            return left.await(LOOP_NANOS, TimeUnit.NANOSECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return false;
-        }
+        CompletableFuture<?>[] all = hosts.stream()
+                .map(host -> {
+                    CompletableFuture<Boolean> done = new CompletableFuture<>();
+                    host.loop().executeUnlessEnded(() -> task.accept(host, () -> done.complete(true)));
+                    return done;
+                })
+                .toArray(CompletableFuture<?>[]::new);
+        return config.environment().await(CompletableFuture.allOf(all), LOOP_NANOS);
     }
 
     @Override
@@ -313,12 +310,12 @@ final class RunningNode implements LocalNode {
 
     @Override
     public List<LostMajority> lostMajorities(Set<String> lost) {
-        return node.majorities().find(lost, System.nanoTime() + RECOVERY_TIMEOUT.toNanos());
+        return node.majorities().find(lost, config.environment().nanoTime() + RECOVERY_TIMEOUT.toNanos());
     }
 
     @Override
     public void goOnWithout(Set<String> lost) {
-        node.majorities().goOnWithout(lost, System.nanoTime() + RECOVERY_TIMEOUT.toNanos());
+        node.majorities().goOnWithout(lost, config.environment().nanoTime() + RECOVERY_TIMEOUT.toNanos());
     }
 
     @Override

@@ -59,4 +59,11 @@ final class StartupProgress {
         long now = around.nanos();
         return !isOver() && !blocked && now - lookedNanos < SILENCE_NANOS && now - foundingNanos < STEP_NANOS;
     }
+
+    /** Blocks while the node makes progress, unless the thread is interrupted. */
+    void await() {
+        while (isProgressing() && around.pause(20)) {
+            // The condition does the waiting.
+        }
+    }
 }

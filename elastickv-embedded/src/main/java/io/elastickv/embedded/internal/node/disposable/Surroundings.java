@@ -1,12 +1,8 @@
 package io.elastickv.embedded.internal.node.disposable;
 
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
-import io.elastickv.embedded.internal.node.base.Waiting;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 
 /**
@@ -15,7 +11,11 @@ import java.util.function.LongSupplier;
  * @param jobs runs each task on its own thread
  */
 record Surroundings(
-        LocalNode node, NodeConfig.Deployment settings, Waiting waiting, LongSupplier wallMillis, Executor jobs) {
+        LocalNode node,
+        NodeConfig.Deployment settings,
+        Environment environment,
+        LongSupplier wallMillis,
+        Executor jobs) {
 
     String name() {
         return node.self().name();
@@ -26,19 +26,11 @@ record Surroundings(
     }
 
     long nanos() {
-        return waiting.nanos();
+        return environment.nanoTime();
     }
 
     /** Sleeps, and returns false if the thread is interrupted. */
     boolean pause(long millis) {
-        try {
-            waiting.get(new CompletableFuture<>(), TimeUnit.MILLISECONDS.toNanos(millis));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return false;
-        } catch (ExecutionException | TimeoutException e) {
-            // Nothing completes the future, so the time has passed.
-        }
-        return true;
+        return environment.pause(millis);
     }
 }

@@ -8,7 +8,7 @@ import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
-import io.elastickv.embedded.internal.transport.NodeRpc;
+import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.io.UncheckedIOException;
@@ -60,7 +60,7 @@ public final class Abandonment {
 
     private final String self;
     private final @Nullable NodeDirectory directory;
-    private final NodeRpc rpc;
+    private final Rpc rpc;
     private final Peers peers;
     private final NodeThreads threads;
     private final Supplier<@Nullable ClusterLayout> layout;

@@ -4,7 +4,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.placement.catalog.CatalogDelta;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
-import io.elastickv.embedded.internal.transport.NodeRpc;
+import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
@@ -41,7 +41,7 @@ public final class CatalogMirror {
         void changed(CatalogState before, CatalogState after);
     }
 
-    /** Requests the changes after a revision from a node, normally through {@link NodeRpc}. */
+    /** Requests the changes after a revision from a node, normally through {@link Rpc}. */
     interface Questions {
         void since(String node, byte[] revision, RpcCallback callback);
     }
@@ -66,7 +66,7 @@ public final class CatalogMirror {
      *
      * @param notifying the executor for the listeners, which must run its tasks sequentially
      */
-    public CatalogMirror(String self, NodeRpc rpc, Executor notifying) {
+    public CatalogMirror(String self, Rpc rpc, Executor notifying) {
         this(
                 self,
                 (node, revision, callback) ->

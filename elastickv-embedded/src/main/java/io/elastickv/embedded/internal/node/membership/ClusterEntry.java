@@ -14,16 +14,15 @@ import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
-import io.elastickv.embedded.internal.transport.ClusterChannel;
 import io.elastickv.embedded.internal.transport.Discovered;
+import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.TransportException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -48,7 +47,7 @@ public final class ClusterEntry {
     private final NodeConfig config;
     private final NodeConfig.Contacts contacts;
     private final @Nullable NodeDirectory directory;
-    private final ClusterChannel channel;
+    private final NodeChannel channel;
     private final Membership membership;
     private final Peers peers;
     private final NodeThreads threads;
@@ -190,31 +189,30 @@ public final class ClusterEntry {
     }
 
     private void found(Consumer<ClusterLayout> entered, Consumer<String> refused) {
-        CountDownLatch founded = new CountDownLatch(1);
+        CompletableFuture<Boolean> founded = new CompletableFuture<>();
         Formation attempt = form(
                 List.of(channel.localAddress()),
                 layout -> {
                     try {
                         entered.accept(layout);
                     } finally {
-                        founded.countDown();
+                        founded.complete(true);
                     }
                 },
                 reason -> {
                     refused.accept(reason);
-                    founded.countDown();
+                    founded.complete(true);
                 });
-        long deadlineNanos = System.nanoTime() + FOUNDING_TIMEOUT_NANOS;
-        try {
-            while (!attempt.isRemembered()
-                    && System.nanoTime() - deadlineNanos < 0
-                    && !founded.await(10, TimeUnit.MILLISECONDS)) {
-                // Wait until the cluster exists, so that the application can use a single-node cluster as soon as the
-                // node has started.
+        long deadlineNanos = config.environment().nanoTime() + FOUNDING_TIMEOUT_NANOS;
+        // The application can use a single-node cluster as soon as the node has started.
+        while (!attempt.isRemembered()
+                && config.environment().nanoTime() - deadlineNanos < 0
+                && !config.environment().await(founded, 10_000_000L)) {
+            if (Thread.currentThread().isInterrupted()) {
+                throw new IllegalStateException(
+                        "node " + config.name() + " was interrupted while founding its cluster",
+                        new InterruptedException());
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("node " + config.name() + " was interrupted while founding its cluster", e);
         }
     }
 
@@ -224,6 +222,7 @@ public final class ClusterEntry {
      */
     private Formation form(List<PeerAddress> seeds, Consumer<ClusterLayout> formed, Consumer<String> refused) {
         Formation attempt = new Formation(
+                config.environment(),
                 hello(null),
                 seeds,
                 this::callers,
@@ -275,6 +274,7 @@ public final class ClusterEntry {
             Consumer<ClusterLayout> joined,
             Consumer<String> refused) {
         Joining attempt = new Joining(
+                config.environment(),
                 () -> new JoinProtocol.Join(
                         config.name(),
                         Objects.requireNonNull(directory).nodeId(),
@@ -324,7 +324,7 @@ public final class ClusterEntry {
      * @param directory the data directory, or null if the node is storage-less
      */
     public static ChannelConfig channel(NodeConfig config, @Nullable NodeDirectory directory, ClusterVersion version) {
-        long incarnation = directory == null ? System.currentTimeMillis() : directory.incarnation();
+        long incarnation = directory == null ? config.environment().wallMillis() : directory.incarnation();
         NodeConfig.Contacts contacts = config.network().contacts();
         ClusterLayout known = directory == null ? null : directory.layout();
         return ChannelConfig.builder(

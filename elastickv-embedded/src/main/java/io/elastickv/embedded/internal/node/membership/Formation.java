@@ -1,13 +1,14 @@
 package io.elastickv.embedded.internal.node.membership;
 
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.directory.Hello;
 import io.elastickv.embedded.internal.node.directory.Identities;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
-import io.elastickv.embedded.internal.transport.NodeRpc;
 import io.elastickv.embedded.internal.transport.PeerAddress;
+import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
@@ -82,13 +83,14 @@ final class Formation {
 
     private static final long HELLO_TIMEOUT_NANOS = 1_000_000_000L;
 
-    /** Sends an RPC to the node at an address, normally through {@link NodeRpc}. */
+    /** Sends an RPC to the node at an address, normally through {@link Rpc}. */
     interface Questions {
-        /** See {@link NodeRpc#call(PeerAddress, int, byte[], long, RpcCallback)}. */
+        /** See {@link Rpc#call(PeerAddress, int, byte[], long, RpcCallback)}. */
         void ask(PeerAddress address, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
     }
 
     private final Hello self;
+    private final Environment environment;
     /**
      * The hello (self-description) that this node sends while it is not willing to form a cluster. The hello claims
      * that this node stores no data, so that no receiver forms a cluster with this node.
@@ -131,7 +133,7 @@ final class Formation {
 
     private Set<PeerAddress> pendingCallers = Set.of();
     private volatile boolean done;
-    private final OncePerInterval reports = OncePerInterval.delayed(Duration.ofSeconds(5), System.nanoTime());
+    private final OncePerInterval reports;
 
     /**
      * Creates a formation for the node that {@code self} describes.
@@ -145,6 +147,7 @@ final class Formation {
      * @param refused receives the reason why this node cannot enter the cluster
      */
     Formation(
+            Environment environment,
             Hello self,
             List<PeerAddress> seeds,
             Supplier<List<PeerAddress>> callers,
@@ -153,6 +156,8 @@ final class Formation {
             Consumer<ClusterLayout> formed,
             Consumer<PeerAddress> removed,
             Consumer<String> refused) {
+        this.environment = environment;
+        this.reports = OncePerInterval.delayed(Duration.ofSeconds(5), environment.nanoTime());
         this.self = self;
         this.guest = self.asGuest();
         this.seeds = List.copyOf(seeds);
@@ -187,7 +192,7 @@ final class Formation {
         calling.forEach(caller -> ask(caller, this::onCallerHello));
         unsettled().forEach(seed -> ask(seed, this::heard));
         conclude();
-        long now = System.nanoTime();
+        long now = environment.nanoTime();
         if (!done && reports.tryAcquire(now)) {
             LOG.info("node {} is in no cluster yet: {}", self.name(), problem());
         }

@@ -16,7 +16,7 @@ import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
-import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
@@ -46,7 +46,7 @@ public final class Gossip {
 
     private final NodeConfig config;
     private final String nodeId;
-    private final ClusterChannel channel;
+    private final NodeChannel channel;
     private final Peers peers;
     private final MajorityClock clock;
     private final Identities identities;

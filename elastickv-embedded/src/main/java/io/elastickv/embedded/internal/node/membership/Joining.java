@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.membership;
 
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.membership.JoinProtocol.Join;
@@ -29,6 +30,7 @@ final class Joining {
     private static final long TIMEOUT_NANOS = 5_000_000_000L;
 
     private final Supplier<Join> self;
+    private final Environment environment;
     private final Supplier<List<PeerAddress>> addresses;
     private final Predicate<ClusterLayout> left;
     private final Formation.Questions questions;
@@ -38,7 +40,7 @@ final class Joining {
     private boolean asking;
     private boolean done;
     private String problem = "no member has answered yet";
-    private final OncePerInterval reports = OncePerInterval.delayed(Duration.ofSeconds(5), System.nanoTime());
+    private final OncePerInterval reports;
 
     /**
      * Creates a join attempt that sends the requests that {@code self} supplies.
@@ -48,12 +50,15 @@ final class Joining {
      * @param refused receives the reason why the node was not admitted, on a transport thread
      */
     Joining(
+            Environment environment,
             Supplier<Join> self,
             Supplier<List<PeerAddress>> addresses,
             Predicate<ClusterLayout> left,
             Formation.Questions questions,
             Consumer<ClusterLayout> joined,
             Consumer<String> refused) {
+        this.environment = environment;
+        this.reports = OncePerInterval.delayed(Duration.ofSeconds(5), environment.nanoTime());
         this.self = self;
         this.addresses = addresses;
         this.left = left;
@@ -71,7 +76,7 @@ final class Joining {
         List<PeerAddress> members = addresses.get();
         PeerAddress address;
         synchronized (this) {
-            long now = System.nanoTime();
+            long now = environment.nanoTime();
             if (!done && reports.tryAcquire(now)) {
                 LOG.info("node {} has not joined a cluster yet: {}", self.get().name(), problem);
             }

@@ -5,10 +5,10 @@ import io.elastickv.api.LostMajority;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Backoff;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.Peers;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.control.ControlProtocol;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
 import io.elastickv.embedded.internal.node.control.Survivors;
@@ -72,6 +72,7 @@ public final class LostMajorities {
     }
 
     private final String self;
+    private final Environment environment;
     private final Membership membership;
     private final Peers peers;
     private final ControlProtocol control;
@@ -84,6 +85,7 @@ public final class LostMajorities {
      */
     public LostMajorities(
             String self, Membership membership, Peers peers, ControlProtocol control, Runnable notifyPeers) {
+        this.environment = control.environment();
         this.self = self;
         this.membership = membership;
         this.peers = peers;
@@ -118,7 +120,7 @@ public final class LostMajorities {
             if (problem.isEmpty()) {
                 return losses;
             }
-            if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(Backoff.STANDARD.firstMillis())) {
+            if (environment.nanoTime() - deadlineNanos >= 0 || !environment.pause(Backoff.STANDARD.firstMillis())) {
                 throw new UnavailableException(
                         problem + ". The recovery continues in the background; repeat the request to wait for it");
             }
@@ -131,7 +133,7 @@ public final class LostMajorities {
      * those nodes are lost. Changes nothing.
      */
     private List<Group> confirmed(Set<String> lostNodes, long deadlineNanos) {
-        long refuseAtNanos = System.nanoTime() + DETECTION_LAG_NANOS;
+        long refuseAtNanos = environment.nanoTime() + DETECTION_LAG_NANOS;
         while (true) {
             check(lostNodes);
             Map<String, Report> reports = ask(lostNodes, deadlineNanos);
@@ -150,10 +152,10 @@ public final class LostMajorities {
             if (objection == null) {
                 return groups;
             }
-            long nextNanos = System.nanoTime() + 2 * Backoff.STANDARD.firstNanos();
+            long nextNanos = environment.nanoTime() + 2 * Backoff.STANDARD.firstNanos();
             if (nextNanos - deadlineNanos >= 0
                     || (objection.refutes() && nextNanos - refuseAtNanos >= 0)
-                    || !Waiting.pause(Backoff.STANDARD.firstMillis())) {
+                    || !environment.pause(Backoff.STANDARD.firstMillis())) {
                 throw objection.refutes() ? invalid(objection.text()) : new UnavailableException(objection.text());
             }
         }
@@ -208,7 +210,7 @@ public final class LostMajorities {
             if (unheard.isEmpty()) {
                 return left;
             }
-            if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(Backoff.STANDARD.firstMillis())) {
+            if (environment.nanoTime() - deadlineNanos >= 0 || !environment.pause(Backoff.STANDARD.firstMillis())) {
                 throw new UnavailableException("nodes " + unheard
                         + " do not answer, and may hold the data that seems to be lost."
                         + " Start these nodes. If their data is gone permanently, repeat the request and"

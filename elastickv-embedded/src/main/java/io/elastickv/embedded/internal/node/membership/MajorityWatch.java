@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.membership;
 
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ClusterListener;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.Peers;
@@ -11,7 +12,7 @@ import io.elastickv.embedded.internal.node.replica.ShardMembers;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
-import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -44,25 +45,30 @@ public final class MajorityWatch {
     private static final long STALL_NANOS = 2_500_000_000L;
 
     private final NodeConfig config;
-    private final ClusterChannel channel;
+    private final Environment environment;
+    private final NodeChannel channel;
     private final Router router;
     private final Peers peers;
     private final EventDispatcher events;
     private final Membership membership;
 
     // Guarded by this.
-    private long wholeNanos = System.nanoTime();
-    private long checkedNanos = wholeNanos;
+    private long wholeNanos;
+    private long checkedNanos;
     private boolean blocked;
 
     /** The earliest time at which to advise accepting a loss. */
-    private long adviceNanos = wholeNanos;
+    private long adviceNanos;
 
     private boolean advised;
     private @Nullable String problem;
     private String loss = "";
 
     public MajorityWatch(NodeContext context, Membership membership) {
+        this.environment = context.config().environment();
+        this.wholeNanos = environment.nanoTime();
+        this.checkedNanos = wholeNanos;
+        this.adviceNanos = wholeNanos;
         this.config = context.config();
         this.channel = context.channel();
         this.router = context.router();
@@ -106,7 +112,7 @@ public final class MajorityWatch {
      */
     public synchronized void check(boolean lacksMeetingPlace) {
         Map<Integer, List<String>> missing = missing();
-        long now = System.nanoTime();
+        long now = environment.nanoTime();
         if (now - checkedNanos > STALL_NANOS) {
             wholeNanos = now; // This process was stalled, so the silence of the others proves nothing.
         }
@@ -138,7 +144,7 @@ public final class MajorityWatch {
 
     /** Must be called instead of {@link #check} while the node is not in a cluster. */
     public synchronized void skip() {
-        wholeNanos = System.nanoTime();
+        wholeNanos = environment.nanoTime();
     }
 
     /** Reports why this node cannot enter its cluster without an operator, or that the obstacle is gone. */

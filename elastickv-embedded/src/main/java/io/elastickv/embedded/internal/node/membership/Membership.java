@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.membership;
 
 import io.elastickv.api.ShardInfo;
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -31,7 +32,7 @@ import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
-import io.elastickv.embedded.internal.transport.NodeRpc;
+import io.elastickv.embedded.internal.transport.Rpc;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -64,6 +65,7 @@ public final class Membership implements Greeting.Members {
     private static final long SETTLE_NANOS = 1_500_000_000L;
 
     private final String self;
+    private final Environment environment;
     private final boolean disposable;
     private final @Nullable NodeDirectory directory;
     private final @Nullable LocalReplicas replicas;
@@ -96,9 +98,10 @@ public final class Membership implements Greeting.Members {
             BooleanSupplier open,
             Runnable notifyPeers,
             Consumer<String> refused) {
+        this.environment = context.config().environment();
         NodeConfig config = context.config();
         Map<Integer, ShardHost> shards = context.hosts();
-        NodeRpc rpc = context.channel().rpc();
+        Rpc rpc = context.channel().rpc();
         this.self = config.name();
         this.directory = context.directory();
         this.replicas = replicas;
@@ -110,6 +113,7 @@ public final class Membership implements Greeting.Members {
         this.open = open;
         this.notifyPeers = notifyPeers;
         this.identities = new Identities(
+                environment,
                 self,
                 directory == null ? null : directory.nodeId(),
                 layout -> {
@@ -171,7 +175,7 @@ public final class Membership implements Greeting.Members {
      */
     Survivors.Report survivorReport() {
         Long since = openSinceNanos;
-        boolean settled = since != null && System.nanoTime() - since >= SETTLE_NANOS;
+        boolean settled = since != null && environment.nanoTime() - since >= SETTLE_NANOS;
         return new Survivors.Report(survivors.left(), Reach.of(settled, peers, identities));
     }
 
@@ -365,7 +369,7 @@ public final class Membership implements Greeting.Members {
             return;
         }
         if (openSinceNanos == null) {
-            openSinceNanos = System.nanoTime();
+            openSinceNanos = environment.nanoTime();
         }
         if (replicas != null) {
             replicas.removeFormerMembers();

@@ -10,7 +10,7 @@ import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
 import io.elastickv.embedded.internal.transport.ChannelListener;
-import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
@@ -21,7 +21,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -72,7 +71,7 @@ public final class OtherClusters {
 
     /** Records that this node has just founded or joined its cluster. */
     public void entered() {
-        enteredNanos = System.nanoTime();
+        enteredNanos = config.environment().nanoTime();
     }
 
     /**
@@ -124,7 +123,7 @@ public final class OtherClusters {
 
     private boolean isDispensable() {
         Long entered = enteredNanos;
-        if (entered != null && System.nanoTime() - entered < NEW_CLUSTER_NANOS) {
+        if (entered != null && config.environment().nanoTime() - entered < NEW_CLUSTER_NANOS) {
             return true;
         }
         try {
@@ -156,23 +155,37 @@ public final class OtherClusters {
     private @Nullable Hello ask(PeerAddress stranger, boolean discovered, Hello self, ClusterLayout own) {
         ChannelConfig guest = ChannelConfig.builder(
                         "elastickv",
-                        config.name() + "-asks-" + Long.toHexString(System.nanoTime()),
+                        config.name() + "-asks-"
+                                + Long.toHexString(config.environment().nanoTime()),
                         new PeerAddress(self.address().host(), 0),
-                        System.currentTimeMillis())
+                        config.environment().wallMillis())
                 .bindAddress(new PeerAddress(config.network().bindAddress().host(), 0))
                 .tls(config.network().tls())
                 .storageless(true)
                 .linkFilter(config.network().linkFilter())
                 .build();
-        try (ClusterChannel channel = new ClusterChannel(guest, new NoOpListener())) {
+        try (NodeChannel channel = config.environment().newChannel(guest, new NoOpListener())) {
             channel.start();
-            Hello hello = call(
-                            channel, stranger, RpcMethods.HELLO, self.asGuest().encode(), Hello::decode)
-                    .get(2 * TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
+            Hello hello = config.environment()
+                    .get(
+                            call(
+                                    channel,
+                                    stranger,
+                                    RpcMethods.HELLO,
+                                    self.asGuest().encode(),
+                                    Hello::decode),
+                            2 * TIMEOUT_NANOS);
             ClusterLayout other = hello.layout();
             if (other != null && directory.hasLeft(other)) {
-                call(channel, stranger, RpcMethods.ABANDONED_CLUSTERS, abandonment.noticeOf(other), answer -> true)
-                        .get(2 * TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
+                config.environment()
+                        .get(
+                                call(
+                                        channel,
+                                        stranger,
+                                        RpcMethods.ABANDONED_CLUSTERS,
+                                        abandonment.noticeOf(other),
+                                        answer -> true),
+                                2 * TIMEOUT_NANOS);
                 return null;
             }
             return other != null
@@ -196,8 +209,7 @@ public final class OtherClusters {
      * address may now belong to a node of the local cluster. Each answer therefore must identify its sender's data
      * directory, and counts only if that ID belongs to a member of {@code other}.
      */
-    private static boolean isServing(ClusterChannel channel, Hello self, ClusterLayout other)
-            throws InterruptedException {
+    private boolean isServing(NodeChannel channel, Hello self, ClusterLayout other) throws InterruptedException {
         byte[] question = new NodeStatus(
                         self.address().toString(),
                         "",
@@ -222,7 +234,7 @@ public final class OtherClusters {
                 .toList();
         for (CompletableFuture<NodeStatus> answer : answers) {
             try {
-                NodeStatus status = answer.get(2 * TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
+                NodeStatus status = config.environment().get(answer, 2 * TIMEOUT_NANOS);
                 boolean isMember = other.members().stream()
                         .anyMatch(member -> status.nodeId().equals(other.nodeIdOf(member.name())));
                 if (isMember && status.shards().values().stream().anyMatch(NodeStatus.Shard::leads)) {
@@ -236,11 +248,7 @@ public final class OtherClusters {
     }
 
     private static <T> CompletableFuture<T> call(
-            ClusterChannel channel,
-            PeerAddress address,
-            int method,
-            byte[] question,
-            Function<ByteBuffer, T> decoding) {
+            NodeChannel channel, PeerAddress address, int method, byte[] question, Function<ByteBuffer, T> decoding) {
         CompletableFuture<T> answer = new CompletableFuture<>();
         channel.rpc().call(address, method, question, TIMEOUT_NANOS, new RpcCallback() {
             @Override

@@ -4,21 +4,20 @@ import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Backoff;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.placement.AdminProtocol.Kind;
 import io.elastickv.embedded.internal.node.placement.AdminProtocol.Request;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
-import io.elastickv.embedded.internal.transport.NodeRpc;
+import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -33,8 +32,9 @@ final class AdminClient {
     private static final long ATTEMPT_NANOS = 3_000_000_000L;
 
     private final String self;
+    private final Environment environment;
     private final Router router;
-    private final NodeRpc rpc;
+    private final Rpc rpc;
     private final Function<Request, CompletableFuture<Answer>> here;
 
     /**
@@ -42,7 +42,13 @@ final class AdminClient {
      *
      * @param here handles a request if this node leads the catalog
      */
-    AdminClient(String self, Router router, NodeRpc rpc, Function<Request, CompletableFuture<Answer>> here) {
+    AdminClient(
+            Environment environment,
+            String self,
+            Router router,
+            Rpc rpc,
+            Function<Request, CompletableFuture<Answer>> here) {
+        this.environment = environment;
         this.self = self;
         this.router = router;
         this.rpc = rpc;
@@ -72,7 +78,7 @@ final class AdminClient {
                     case NO_LEADER -> problem = "the catalog's leader has changed, and the new leader is not known yet";
                 }
             }
-            if (System.nanoTime() - deadlineNanos >= 0 || !Waiting.pause(Backoff.QUICK.firstMillis())) {
+            if (environment.nanoTime() - deadlineNanos >= 0 || !environment.pause(Backoff.QUICK.firstMillis())) {
                 throw new UnavailableException("node " + self + ": " + problem);
             }
         }
@@ -86,10 +92,10 @@ final class AdminClient {
         if (leader == null) {
             return null;
         }
-        long nanos = Math.max(1, Math.min(deadlineNanos - System.nanoTime(), ATTEMPT_NANOS));
+        long nanos = Math.max(1, Math.min(deadlineNanos - environment.nanoTime(), ATTEMPT_NANOS));
         CompletableFuture<Answer> future = leader.equals(self) ? here.apply(request) : call(leader, request, nanos);
         try {
-            return future.get(nanos, TimeUnit.NANOSECONDS);
+            return environment.get(future, nanos);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return null;

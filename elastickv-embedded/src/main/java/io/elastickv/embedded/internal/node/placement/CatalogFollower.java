@@ -24,7 +24,7 @@ import io.elastickv.embedded.internal.routing.Claim;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
-import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +46,7 @@ public final class CatalogFollower implements CatalogMirror.Listener {
     private final String self;
     private final Membership membership;
     private final Router router;
-    private final ClusterChannel channel;
+    private final NodeChannel channel;
     private final Peers peers;
     private final Map<Integer, ShardHost> hosts;
     private final EventDispatcher events;

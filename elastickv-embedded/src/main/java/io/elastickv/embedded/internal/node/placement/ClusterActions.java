@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.node.placement;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.ClusterVersion;
-import io.elastickv.embedded.internal.node.base.Waiting;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.control.ControlProtocol;
 import io.elastickv.embedded.internal.node.control.OwnershipProtocol;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
@@ -32,7 +32,7 @@ public final class ClusterActions implements Actions {
     private final ControlProtocol control;
     private final IntFunction<List<String>> replicas;
     private final ClusterVersion version;
-    private final Waiting waiting;
+    private final Environment environment;
 
     /**
      * Creates an instance.
@@ -45,16 +45,16 @@ public final class ClusterActions implements Actions {
             ControlProtocol control,
             IntFunction<List<String>> replicas,
             ClusterVersion version,
-            Waiting waiting) {
+            Environment environment) {
         this.routes = routes;
         this.control = control;
         this.replicas = replicas;
         this.version = version;
-        this.waiting = waiting;
+        this.environment = environment;
     }
 
     private long deadline() {
-        return waiting.nanos() + TIMEOUT_NANOS;
+        return environment.nanoTime() + TIMEOUT_NANOS;
     }
 
     /**
@@ -74,7 +74,7 @@ public final class ClusterActions implements Actions {
             return route.leader();
         }
         for (String node : replicas.apply(shard)) {
-            if (control.replication(node, shard, waiting.nanos() + PROBE_NANOS) != null) {
+            if (control.replication(node, shard, environment.nanoTime() + PROBE_NANOS) != null) {
                 return node;
             }
         }

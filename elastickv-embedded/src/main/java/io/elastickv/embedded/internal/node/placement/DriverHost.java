@@ -6,6 +6,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.SteadyClock;
@@ -68,6 +69,7 @@ final class DriverHost implements AutoCloseable {
     private static final long LATE_NANOS = 3_000_000_000L;
 
     private final String self;
+    private final Environment environment;
     private final boolean drives;
     private final Map<Integer, ShardHost> hosts;
     private final PlacementDriver driver;
@@ -101,6 +103,7 @@ final class DriverHost implements AutoCloseable {
             Reports reports,
             ScheduledExecutorService thread,
             Runnable notifyPeers) {
+        this.environment = context.config().environment();
         NodeConfig config = context.config();
         this.self = config.name();
         this.drives = config.placement().driving().on();
@@ -255,10 +258,10 @@ final class DriverHost implements AutoCloseable {
     /** Handles a request asynchronously on the driver's thread. */
     CompletableFuture<Answer> answer(AdminProtocol.Request request) {
         CompletableFuture<Answer> future = new CompletableFuture<>();
-        long lateNanos = System.nanoTime() + LATE_NANOS;
+        long lateNanos = environment.nanoTime() + LATE_NANOS;
         try {
             thread.execute(() -> {
-                if (System.nanoTime() - lateNanos > 0) {
+                if (environment.nanoTime() - lateNanos > 0) {
                     future.complete(Answer.later("the placement driver is busy"));
                     return;
                 }

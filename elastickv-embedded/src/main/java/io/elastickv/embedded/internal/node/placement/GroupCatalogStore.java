@@ -12,7 +12,7 @@ import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
-import io.elastickv.embedded.internal.node.base.Waiting;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogDelta;
 import io.elastickv.embedded.internal.placement.catalog.CatalogException;
@@ -55,11 +55,11 @@ public final class GroupCatalogStore implements CatalogStore {
     }
 
     private final Group group;
-    private final Waiting waiting;
+    private final Environment environment;
 
-    public GroupCatalogStore(Group group, Waiting waiting) {
+    public GroupCatalogStore(Group group, Environment environment) {
         this.group = group;
-        this.waiting = waiting;
+        this.environment = environment;
     }
 
     /** Returns a {@link Group} that sends its operations through the node's router. */
@@ -85,7 +85,7 @@ public final class GroupCatalogStore implements CatalogStore {
 
     @Override
     public CatalogState load(CatalogState known) throws CatalogException {
-        long deadlineNanos = waiting.nanos() + TIMEOUT_NANOS;
+        long deadlineNanos = environment.nanoTime() + TIMEOUT_NANOS;
         byte[] revision = CatalogKeys.REVISION.getBytes(UTF_8);
         while (true) {
             StoredValue before = value(revision, deadlineNanos);
@@ -105,7 +105,7 @@ public final class GroupCatalogStore implements CatalogStore {
             if (before != null && after != null && before.version() == after.version()) {
                 return state(found.keys(), values.values());
             }
-            if (waiting.nanos() - deadlineNanos >= 0) {
+            if (environment.nanoTime() - deadlineNanos >= 0) {
                 throw new CatalogException(
                         CatalogException.Kind.UNAVAILABLE, "the catalog changes faster than it can be read");
             }
@@ -149,7 +149,7 @@ public final class GroupCatalogStore implements CatalogStore {
                 CatalogKeys.REVISION.getBytes(UTF_8),
                 knownRevision == null ? Precondition.ABSENT : new Precondition.ValueIs(knownRevision));
         CompletableFuture<CommandResult> future = new CompletableFuture<>();
-        long deadlineNanos = waiting.nanos() + TIMEOUT_NANOS;
+        long deadlineNanos = environment.nanoTime() + TIMEOUT_NANOS;
         group.write(new Command.AtomicBatch(List.of(asKnown), steps), deadlineNanos, completing(future));
         CommandResult result = await(future, deadlineNanos);
         if (!(result instanceof CommandResult.BatchDone done)) {
@@ -195,7 +195,7 @@ public final class GroupCatalogStore implements CatalogStore {
         try {
             // The router completes every operation by its deadline. Waiting TIMEOUT_NANOS beyond the deadline is only a
             // safeguard.
-            return waiting.get(future, deadlineNanos - waiting.nanos() + TIMEOUT_NANOS);
+            return environment.get(future, deadlineNanos - environment.nanoTime() + TIMEOUT_NANOS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new CatalogException(

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.placement;
 
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.directory.Hello;
 import io.elastickv.embedded.internal.node.directory.Identities;
 import io.elastickv.embedded.internal.node.membership.CatalogMirror;
@@ -25,11 +26,18 @@ final class JoinServer {
     private static final long TIMEOUT_NANOS = 3_000_000_000L;
 
     private final AdminClient admin;
+    private final Environment environment;
     private final CatalogMirror catalog;
     private final Membership membership;
     private final Executor blocking;
 
-    JoinServer(AdminClient admin, CatalogMirror catalog, Membership membership, Executor blocking) {
+    JoinServer(
+            Environment environment,
+            AdminClient admin,
+            CatalogMirror catalog,
+            Membership membership,
+            Executor blocking) {
+        this.environment = environment;
         this.admin = admin;
         this.catalog = catalog;
         this.membership = membership;
@@ -99,7 +107,7 @@ final class JoinServer {
                         join.zone(),
                         Integer.toString(join.version()),
                         Boolean.toString(join.discovers())));
-        Answer answer = admin.attempt(request, System.nanoTime() + TIMEOUT_NANOS);
+        Answer answer = admin.attempt(request, environment.nanoTime() + TIMEOUT_NANOS);
         if (answer == null) {
             return Answer.later("the catalog's leader is unknown or does not answer");
         }

@@ -2,11 +2,11 @@ package io.elastickv.embedded.internal.node.placement;
 
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.SteadyClock;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.control.ControlProtocol;
 import io.elastickv.embedded.internal.node.directory.CatalogFile;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
@@ -27,7 +27,7 @@ import io.elastickv.embedded.internal.placement.load.LoadTable;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
-import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.NodeChannel;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
@@ -62,6 +62,7 @@ public final class NodePlacement implements AutoCloseable {
     private static final long CONFIRM_NANOS = 2_000_000_000L;
 
     private final String self;
+    private final Environment environment;
     private final Runnable rejoin;
     private final NodeContext context;
     private final @Nullable NodeDirectory directory;
@@ -76,7 +77,7 @@ public final class NodePlacement implements AutoCloseable {
     private volatile boolean mayHaveOldDrain;
 
     /** The last time at which this node was not known to be an active member. Used only by the control thread. */
-    private long unconfirmedNanos = System.nanoTime();
+    private long unconfirmedNanos;
 
     /**
      * Creates the components and registers their RPC handlers. No periodic task is started yet.
@@ -96,8 +97,10 @@ public final class NodePlacement implements AutoCloseable {
             Executor callbacks,
             Runnable notifyPeers,
             Runnable rejoin) {
+        this.environment = context.config().environment();
+        this.unconfirmedNanos = environment.nanoTime();
         NodeConfig config = context.config();
-        ClusterChannel channel = context.channel();
+        NodeChannel channel = context.channel();
         Router router = context.router();
         ClusterVersion version = context.version();
         NodeThreads threads = context.threads();
@@ -112,7 +115,7 @@ public final class NodePlacement implements AutoCloseable {
         LoadReporter reporter = directory == null
                 ? null
                 : new LoadReporter(
-                        self, () -> Reports.metered(shards), directory::freeBytes, utilization, System::nanoTime);
+                        self, () -> Reports.metered(shards), directory::freeBytes, utilization, environment::nanoTime);
         this.reports =
                 new Reports(self, router, channel.rpc(), clock, reporter, membership.reservations(), new LoadTable());
         this.catalog = new CatalogMirror(self, channel.rpc(), threads::control);
@@ -127,12 +130,13 @@ public final class NodePlacement implements AutoCloseable {
         ClusterObservations observations =
                 new ClusterObservations(config, channel::localAddress, membership, router, context.peers(), reports);
         PlacementDriver decisions = new PlacementDriver(
+                environment,
                 config.placement()
                         .driving()
                         .store()
-                        .apply(new GroupCatalogStore(GroupCatalogStore.by(router), Waiting.REAL)),
+                        .apply(new GroupCatalogStore(GroupCatalogStore.by(router), environment)),
                 observations,
-                new ClusterActions(router::route, control, observations::reachableReplicas, version, Waiting.REAL),
+                new ClusterActions(router::route, control, observations::reachableReplicas, version, environment),
                 new DecisionLog(self),
                 () -> CatalogState.initial(Objects.requireNonNull(membership.layout())),
                 config.driverSettings(),
@@ -157,9 +161,9 @@ public final class NodePlacement implements AutoCloseable {
                 reports,
                 threads.placement(),
                 () -> threads.control(notifyPeers));
-        AdminClient admin = new AdminClient(self, router, channel.rpc(), driver::answer);
-        this.view = new PlacementView(admin, catalog::followed, clock);
-        JoinServer joins = new JoinServer(admin, catalog, membership, threads.callbacks());
+        AdminClient admin = new AdminClient(environment, self, router, channel.rpc(), driver::answer);
+        this.view = new PlacementView(environment, admin, catalog::followed, clock);
+        JoinServer joins = new JoinServer(environment, admin, catalog, membership, threads.callbacks());
         channel.rpc().register(RpcMethods.JOIN, (from, payload, responder) -> {
             Consumer<Answer> reply = answer -> responder.reply(JoinProtocol.encode(answer));
             if (router.isHeld() || !router.gate().isOpen()) {
@@ -252,8 +256,8 @@ public final class NodePlacement implements AutoCloseable {
                 || leader == null
                 || !(leader.equals(self) || context.peers().leads(leader, Catalog.GROUP))
                 || context.peers().isOutdated(known.revision())) {
-            unconfirmedNanos = System.nanoTime();
-        } else if (System.nanoTime() - unconfirmedNanos >= CONFIRM_NANOS) {
+            unconfirmedNanos = environment.nanoTime();
+        } else if (environment.nanoTime() - unconfirmedNanos >= CONFIRM_NANOS) {
             mayHaveOldDrain = false;
         }
     }

@@ -11,6 +11,7 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.api.UpgradeStatus;
 import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.common.Answer;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.placement.AdminProtocol.Kind;
 import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
@@ -26,7 +27,6 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -48,10 +48,12 @@ public final class PlacementView {
     private static final Duration EXPLANATION = Duration.ofSeconds(1);
 
     private final AdminClient admin;
+    private final Environment environment;
     private final Supplier<CatalogState> catalog;
     private final LongSupplier wallMillis;
 
-    PlacementView(AdminClient admin, Supplier<CatalogState> catalog, LongSupplier wallMillis) {
+    PlacementView(Environment environment, AdminClient admin, Supplier<CatalogState> catalog, LongSupplier wallMillis) {
+        this.environment = environment;
         this.admin = admin;
         this.catalog = catalog;
         this.wallMillis = wallMillis;
@@ -62,8 +64,8 @@ public final class PlacementView {
         T look(CatalogState state);
     }
 
-    private static long deadline(Duration timeout) {
-        return System.nanoTime() + Timeouts.nanos(timeout);
+    private long deadline(Duration timeout) {
+        return environment.nanoTime() + Timeouts.nanos(timeout);
     }
 
     private Answer ask(Kind kind, long deadlineNanos, Object... arguments) {
@@ -77,11 +79,11 @@ public final class PlacementView {
             if (seen != null) {
                 return seen;
             }
-            if (System.nanoTime() - deadlineNanos >= 0) {
+            if (environment.nanoTime() - deadlineNanos >= 0) {
                 throw new UnavailableException("the request did not complete in time: " + missing.get());
             }
             try {
-                TimeUnit.MILLISECONDS.sleep(5);
+                environment.sleep(5);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new UnavailableException("the waiting thread was interrupted: " + missing.get());

@@ -13,7 +13,7 @@ import io.elastickv.embedded.internal.placement.load.MemoryTable;
 import io.elastickv.embedded.internal.placement.plan.model.Loads;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
-import io.elastickv.embedded.internal.transport.NodeRpc;
+import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
@@ -39,7 +39,7 @@ final class Reports {
 
     private final String self;
     private final Router router;
-    private final NodeRpc rpc;
+    private final Rpc rpc;
     private final LongSupplier wallMillis;
     private final @Nullable LoadReporter reporter;
     private final @Nullable MemoryReservations reservations;
@@ -51,7 +51,7 @@ final class Reports {
     Reports(
             String self,
             Router router,
-            NodeRpc rpc,
+            Rpc rpc,
             LongSupplier wallMillis,
             @Nullable LoadReporter reporter,
             @Nullable MemoryReservations reservations,

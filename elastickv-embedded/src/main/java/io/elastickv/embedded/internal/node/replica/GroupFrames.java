@@ -7,8 +7,8 @@ import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.contract.GroupTransport;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessage;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessageCodec;
-import io.elastickv.embedded.internal.transport.ClusterChannel;
 import io.elastickv.embedded.internal.transport.EncodedMessage;
+import io.elastickv.embedded.internal.transport.NodeChannel;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -61,7 +61,7 @@ public final class GroupFrames {
     }
 
     /** Returns a transport that sends this replica's messages over {@code channel}. */
-    GroupTransport over(ClusterChannel channel) {
+    GroupTransport over(NodeChannel channel) {
         return new GroupTransport() {
             @Override
             public void send(String peer, int groupId, RaftMessage message) {

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessage;
@@ -9,7 +10,6 @@ import io.elastickv.embedded.internal.raft.core.model.Role;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,11 +24,13 @@ public final class LocalGroups {
     private static final long HAND_OVER_NANOS = 2_000_000_000L;
 
     private final String self;
+    private final Environment environment;
     private final Map<Integer, ShardHost> hosts;
     private volatile boolean ended;
 
     /** Creates an instance. {@code hosts} is a live view of the open replicas, by group. */
-    public LocalGroups(String self, Map<Integer, ShardHost> hosts) {
+    public LocalGroups(Environment environment, String self, Map<Integer, ShardHost> hosts) {
+        this.environment = environment;
         this.self = self;
         this.hosts = hosts;
     }
@@ -101,9 +103,9 @@ public final class LocalGroups {
      * @param staying returns the other nodes that are reachable and not shutting down
      */
     public void handLeadershipsOver(Supplier<List<String>> staying) {
-        long deadlineNanos = System.nanoTime() + HAND_OVER_NANOS;
+        long deadlineNanos = environment.nanoTime() + HAND_OVER_NANOS;
         boolean handing = false;
-        while (System.nanoTime() - deadlineNanos < 0) {
+        while (environment.nanoTime() - deadlineNanos < 0) {
             boolean waiting = false;
             List<String> others = staying.get(); // Query again, because more nodes may have started to shut down.
             for (ShardHost host : hosts.values()) {
@@ -117,7 +119,7 @@ public final class LocalGroups {
                 if (waiting || handing) {
                     // Sleep once more after this node has given up its last leadership. The new leader's election may
                     // still need this node's vote.
-                    TimeUnit.MILLISECONDS.sleep(20);
+                    environment.sleep(20);
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.replica;
 
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -13,7 +14,7 @@ import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
-import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.NodeChannel;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,7 @@ public final class NodeCheckpoints {
     private static final Duration WARNING_INTERVAL = Duration.ofSeconds(10);
 
     private final NodeConfig config;
+    private final Environment environment;
     private final NodeLog log;
     private final Map<Integer, ShardHost> shards;
     private final CheckpointService service;
@@ -36,15 +38,12 @@ public final class NodeCheckpoints {
     private final OncePerInterval warnings;
 
     public NodeCheckpoints(
-            NodeConfig config,
-            NodeLog log,
-            ClusterChannel channel,
-            NodeThreads threads,
-            Map<Integer, ShardHost> shards) {
+            NodeConfig config, NodeLog log, NodeChannel channel, NodeThreads threads, Map<Integer, ShardHost> shards) {
+        this.environment = config.environment();
         this.config = config;
         // If the loss is accepted, the groups usually elect a leader soon, so the first warning can wait.
         this.warnings = config.storage().acceptMemoryLoss()
-                ? OncePerInterval.delayed(WARNING_INTERVAL, System.nanoTime())
+                ? OncePerInterval.delayed(WARNING_INTERVAL, environment.nanoTime())
                 : new OncePerInterval(WARNING_INTERVAL);
         this.log = log;
         this.shards = shards;
@@ -126,7 +125,7 @@ public final class NodeCheckpoints {
     }
 
     private void warn() {
-        if (!log.memoryLost() || !warnings.tryAcquire(System.nanoTime())) {
+        if (!log.memoryLost() || !warnings.tryAcquire(environment.nanoTime())) {
             return;
         }
         List<String> waiting = shards.values().stream()

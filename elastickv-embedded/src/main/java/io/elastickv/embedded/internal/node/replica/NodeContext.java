@@ -7,7 +7,7 @@ import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.routing.Router;
-import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.NodeChannel;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public record NodeContext(
         NodeConfig config,
         @Nullable NodeDirectory directory,
-        ClusterChannel channel,
+        NodeChannel channel,
         Router router,
         Peers peers,
         Map<Integer, ShardHost> hosts,

@@ -26,15 +26,13 @@ import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
-import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.NodeChannel;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
@@ -47,7 +45,7 @@ public record NodeParts(
         NodeStores stores,
         NodeDirectory directory,
         NodeLog log,
-        ClusterChannel channel,
+        NodeChannel channel,
         IntFunction<EventLoop> loopOf,
         GroupListener listener,
         NodeThreads threads,
@@ -104,9 +102,9 @@ public record NodeParts(
         RaftCore core = new RaftCore(
                 raftConfig(request.memberId(), origin, replicasHere),
                 recovered.restored(),
-                System.nanoTime(),
+                config.environment().nanoTime(),
                 config.wallMillis().getAsLong(),
-                new SplittableRandom());
+                new SplittableRandom(config.environment().random().nextLong()));
         if (directory.arbitratesPairs()) {
             core.arbitratePairs();
         }
@@ -123,7 +121,7 @@ public record NodeParts(
                 origin.preferredLeader(),
                 recovered.start());
         if (config.consensus().leaseReads()) {
-            group.useLeases(System::nanoTime);
+            group.useLeases(config.environment()::nanoTime);
         }
         return new ShardHost(
                 request,
@@ -192,12 +190,7 @@ public record NodeParts(
 
     @Override
     public void inParallel(int tasks, Consumer<Executor> work) {
-        AtomicInteger next = new AtomicInteger();
-        ExecutorService pool = Executors.newFixedThreadPool(tasks, task -> {
-            Thread thread = new Thread(task, "elastickv-" + config.name() + "-recovery-" + next.getAndIncrement());
-            thread.setDaemon(true);
-            return thread;
-        });
+        ExecutorService pool = config.environment().newPool("elastickv-" + config.name() + "-recovery", tasks);
         try {
             work.accept(pool);
         } finally {

@@ -47,6 +47,7 @@ public final class NodeConfigs {
                 new NodeConfig.Calls(Duration.ofSeconds(1), 10, 1_000, null),
                 new NodeConfig.Placement("", 1, 1, 1_000, LoadSpreading.WHEN_SATURATED, NodeConfig.Driving.OFF, null),
                 NodeConfig.Deployment.DEFAULT,
+                NodeEnvironment.REAL,
                 System::currentTimeMillis);
     }
 }

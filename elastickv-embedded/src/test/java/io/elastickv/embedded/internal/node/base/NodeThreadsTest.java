@@ -6,6 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.elastickv.embedded.internal.common.Environment;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -34,7 +35,7 @@ class NodeThreadsTest {
     private Path directory;
 
     private final ListAppender<ILoggingEvent> logged = new ListAppender<>();
-    private final NodeThreads threads = new NodeThreads("n1", () -> false);
+    private final NodeThreads threads = new NodeThreads(Environment.SYSTEM, "n1", () -> false);
 
     @BeforeEach
     void listen() {

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.base;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elastickv.embedded.internal.common.Environment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
@@ -16,7 +17,7 @@ class TrackedExecutorTest {
     @Test
     void closingRunsEachTaskThatTheTargetHasNotStartedExactlyOnce() {
         List<Runnable> queue = new ArrayList<>();
-        TrackedExecutor executor = new TrackedExecutor(queue::add);
+        TrackedExecutor executor = new TrackedExecutor(Environment.SYSTEM, queue::add);
         executor.execute(runs::incrementAndGet);
         executor.execute(runs::incrementAndGet);
         queue.get(0).run();
@@ -29,7 +30,7 @@ class TrackedExecutorTest {
 
     @Test
     void closingDoesNotRunARejectedTask() {
-        TrackedExecutor executor = new TrackedExecutor(task -> {
+        TrackedExecutor executor = new TrackedExecutor(Environment.SYSTEM, task -> {
             throw new RejectedExecutionException();
         });
         assertThatThrownBy(() -> executor.execute(runs::incrementAndGet))

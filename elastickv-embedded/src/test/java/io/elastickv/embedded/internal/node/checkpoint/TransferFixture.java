@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.command.field.ExpiryChange;
 import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
@@ -39,6 +40,7 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Simulates nodes with one replica each on a single thread. All work is queued, and time advances when the queue is
@@ -95,7 +97,16 @@ final class TransferFixture implements AutoCloseable {
                     () -> nanos,
                     new SnapshotMemory(() -> belowLimit, () -> physical, DataSize.NONE));
             checkpoints = new ShardCheckpoints(
-                    GROUP, machine, directory, fetcher, queue::add, retained, DutyCycle.steady(), figures, () -> nanos);
+                    Environment.SYSTEM,
+                    GROUP,
+                    machine,
+                    directory,
+                    fetcher,
+                    queue::add,
+                    retained,
+                    new DutyCycle(System::nanoTime, LockSupport::parkNanos),
+                    figures,
+                    () -> nanos);
             server = new SnapshotServer(
                     group -> group == GROUP ? checkpoints : null,
                     wanted::add,

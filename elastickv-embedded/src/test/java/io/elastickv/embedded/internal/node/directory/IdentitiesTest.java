@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.replica.ShardMembers;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.DirectoryReplacement;
@@ -26,7 +27,8 @@ class IdentitiesTest {
 
     private final List<ClusterLayout> kept = new ArrayList<>();
     private final List<String> refused = new ArrayList<>();
-    private final Identities identities = new Identities("n1", "aaaaaaaa", kept::add, () -> 1000, refused::add);
+    private final Identities identities =
+            new Identities(Environment.SYSTEM, "n1", "aaaaaaaa", kept::add, () -> 1000, refused::add);
 
     private static Hello hello(String name, String nodeId, int port, ClusterLayout layout) {
         return new Hello(name, nodeId, false, new PeerAddress("h", port), 2, 3, List.of(), layout);
@@ -103,6 +105,7 @@ class IdentitiesTest {
     @Test
     void whatCannotBeKeptIsNotKnown() {
         Identities failing = new Identities(
+                Environment.SYSTEM,
                 "n1",
                 "aaaaaaaa",
                 layout -> {

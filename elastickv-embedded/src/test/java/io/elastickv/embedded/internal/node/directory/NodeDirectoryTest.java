@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
 import java.io.IOException;
@@ -25,7 +26,7 @@ class NodeDirectoryTest {
     }
 
     private NodeDirectory open() {
-        return NodeDirectory.open(directory(), "n1");
+        return NodeDirectory.open(Environment.SYSTEM, directory(), "n1");
     }
 
     private void assertRefused(String... messages) {
@@ -62,7 +63,7 @@ class NodeDirectoryTest {
                 incarnation = directory.incarnation();
             }
         }
-        try (NodeDirectory other = NodeDirectory.open(parent.resolve("other"), "n1")) {
+        try (NodeDirectory other = NodeDirectory.open(Environment.SYSTEM, parent.resolve("other"), "n1")) {
             assertThat(other.nodeId()).isNotEqualTo(nodeId);
         }
     }
@@ -129,7 +130,7 @@ class NodeDirectoryTest {
     void theDirectoryOfAnotherNodeIsRefused() {
         open().close();
         assertThatIllegalStateException()
-                .isThrownBy(() -> NodeDirectory.open(directory(), "n2"))
+                .isThrownBy(() -> NodeDirectory.open(Environment.SYSTEM, directory(), "n2"))
                 .withMessageContaining("belongs to node n1, this node is named n2");
         // The refused attempt must release the lock.
         open().close();

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.embedded.MeetingPlace;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -25,14 +25,15 @@ class BackupRotationTest {
     @Test
     void aFinalBackupCountsOnlyIfItIsReadBackUnchanged(@TempDir Path root) throws IOException {
         MeetingPlace place = MeetingPlace.directory(root);
-        RecordStore records = RecordStore.standalone(Stubs.of(MeetingPlace.class, (proxy, method, arguments) -> {
-            if (corrupts && method.getName().equals("writeStream")) {
-                byte[] bytes = ((InputStream) arguments[1]).readAllBytes();
-                bytes[0] ^= 1;
-                arguments[1] = new ByteArrayInputStream(bytes);
-            }
-            return method.invoke(place, arguments);
-        }));
+        RecordStore records =
+                RecordStore.standalone(Environment.SYSTEM, Stubs.of(MeetingPlace.class, (proxy, method, arguments) -> {
+                    if (corrupts && method.getName().equals("writeStream")) {
+                        byte[] bytes = ((InputStream) arguments[1]).readAllBytes();
+                        bytes[0] ^= 1;
+                        arguments[1] = new ByteArrayInputStream(bytes);
+                    }
+                    return method.invoke(place, arguments);
+                }));
         records.update(record -> {
             record.start("cluster");
             record.instances.put(SELF.id(), SELF);
@@ -41,7 +42,7 @@ class BackupRotationTest {
                 LocalNode.class,
                 (proxy, method, arguments) -> method.getName().equals("self") ? SELF : new Zeros(1, 100));
         BackupRotation rotation = new BackupRotation(
-                new Surroundings(node, NodeConfig.Deployment.DEFAULT, Waiting.REAL, () -> 0, null), records);
+                new Surroundings(node, NodeConfig.Deployment.DEFAULT, Environment.SYSTEM, () -> 0, null), records);
 
         assertThatThrownBy(() -> rotation.writeFinal("cluster", List.of(SELF.id()), Duration.ofMinutes(1)))
                 .hasMessageContaining("differs from what was written");

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.embedded.MeetingPlace;
+import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.node.base.NodeEnvironment;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
@@ -34,19 +36,28 @@ class InstanceDirectoryTest {
     void leaveADirectoryBehind() throws IOException {
         place = MeetingPlace.directory(root.resolve("meeting"));
         left = choose(place);
-        try (NodeDirectory directory = NodeDirectory.open(left, "a")) {
+        try (NodeDirectory directory = NodeDirectory.open(Environment.SYSTEM, left, "a")) {
             crashed = new Member("a", "127.0.0.1", 1, directory.nodeId());
         }
         layout = new ClusterLayout(List.of(OTHER), 1, 3).with(new ClusterLayout.Roster(5, List.of(crashed, OTHER)));
         Files.writeString(left.resolve("layout"), layout.toText());
-        RecordStore.standalone(place).update(record -> {
+        RecordStore.standalone(Environment.SYSTEM, place).update(record -> {
             record.start(layout.clusterIdText());
             record.instances.put(crashed.nodeId(), new Instance(crashed.nodeId(), "a", crashed.address(), true, true));
         });
     }
 
     private Path choose(MeetingPlace through) {
-        return InstanceDirectory.choose(null, null, through, root);
+        return InstanceDirectory.choose(
+                new NodeEnvironment() {
+                    @Override
+                    public Path temporaryDirectory() {
+                        return root;
+                    }
+                },
+                null,
+                null,
+                through);
     }
 
     @Test
@@ -59,7 +70,7 @@ class InstanceDirectoryTest {
 
     @Test
     void aDirectoryWhoseClusterHasEndedIsDeleted() throws IOException {
-        RecordStore.standalone(place).update(record -> record.stop(true));
+        RecordStore.standalone(Environment.SYSTEM, place).update(record -> record.stop(true));
 
         assertThat(choose(place)).isNotEqualTo(left);
         assertThat(left).doesNotExist();
@@ -68,7 +79,7 @@ class InstanceDirectoryTest {
     @Test
     void theDirectoryOfANodeWithoutAClusterIsDeletedOnceThatNodeHasEnded() throws IOException {
         Path joining = choose(null);
-        try (NodeDirectory running = NodeDirectory.open(joining, "c")) {
+        try (NodeDirectory running = NodeDirectory.open(Environment.SYSTEM, joining, "c")) {
             choose(null);
             assertThat(NodeDirectory.peek(joining).nodeId()).isEqualTo(running.nodeId());
         }
@@ -83,7 +94,7 @@ class InstanceDirectoryTest {
         Path starting = choose(null);
         Files.setLastModifiedTime(old, FileTime.fromMillis(0));
 
-        InstanceDirectory.discardReplaced(left, layout);
+        InstanceDirectory.discardReplaced(Environment.SYSTEM, left, layout);
         assertThat(old).doesNotExist();
         assertThat(starting).isEmptyDirectory();
     }
@@ -126,10 +137,11 @@ class InstanceDirectoryTest {
         ClusterLayout foreign = new ClusterLayout(List.of(OTHER, self), 1, 3).with(without);
         ClusterLayout including = layout.with(new ClusterLayout.Roster(6, List.of(crashed, self)));
 
-        List.of(earlier, foreign, including).forEach(known -> InstanceDirectory.discardReplaced(own, known));
+        List.of(earlier, foreign, including)
+                .forEach(known -> InstanceDirectory.discardReplaced(Environment.SYSTEM, own, known));
         assertThat(left.resolve("layout")).exists();
 
-        InstanceDirectory.discardReplaced(own, layout.with(without));
+        InstanceDirectory.discardReplaced(Environment.SYSTEM, own, layout.with(without));
         assertThat(left).doesNotExist();
     }
 }

@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.node.disposable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.embedded.MeetingPlace;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.Standing;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class PairArbiterTest implements Waiting {
+class PairArbiterTest extends Environment {
 
     private static final Instance SELF = new Instance("1".repeat(32), "a", "127.0.0.1:1", true, true);
     private static final Instance PARTNER = new Instance("2".repeat(32), "b", "127.0.0.1:2", true, true);
@@ -44,7 +44,7 @@ class PairArbiterTest implements Waiting {
 
     @BeforeEach
     void startCluster(@TempDir Path root) throws IOException {
-        records = RecordStore.standalone(MeetingPlace.directory(root));
+        records = RecordStore.standalone(Environment.SYSTEM, MeetingPlace.directory(root));
         records.update(record -> {
             record.start("cluster");
             record.instances.put(SELF.id(), SELF);
@@ -104,7 +104,7 @@ class PairArbiterTest implements Waiting {
     }
 
     @Override
-    public long nanos() {
+    public long nanoTime() {
         return nanos;
     }
 

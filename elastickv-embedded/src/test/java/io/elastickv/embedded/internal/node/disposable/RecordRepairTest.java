@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.embedded.MeetingPlace;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Backup;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.State;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class RecordRepairTest implements Waiting {
+class RecordRepairTest extends Environment {
 
     private static final Instance SELF = new Instance("1".repeat(32), "a", "127.0.0.1:1", true, true);
     private static final Instance PARTNER = new Instance("2".repeat(32), "b", "127.0.0.1:2", true, true);
@@ -38,7 +38,7 @@ class RecordRepairTest implements Waiting {
     void startCluster(@TempDir Path root) throws IOException {
         place = MeetingPlace.directory(root);
         place.writeStream(YESTERDAY.name(), new ByteArrayInputStream(new byte[0]), 0);
-        records = RecordStore.standalone(place);
+        records = RecordStore.standalone(Environment.SYSTEM, place);
         LocalNode node = Stubs.of(LocalNode.class, (proxy, method, arguments) -> switch (method.getName()) {
             case "self" -> SELF;
             case "hasEnded" -> false;
@@ -69,7 +69,7 @@ class RecordRepairTest implements Waiting {
 
     private ClusterRecord assertRepaired() throws IOException {
         records.read();
-        ClusterRecord stored = RecordStore.standalone(place).read();
+        ClusterRecord stored = RecordStore.standalone(Environment.SYSTEM, place).read();
         assertThat(stored.isRunning("today")).isTrue();
         assertThat(stored.revision).isGreaterThan(101);
         assertThat(stored.secret).isEqualTo("secret");
@@ -160,7 +160,7 @@ class RecordRepairTest implements Waiting {
     }
 
     @Override
-    public long nanos() {
+    public long nanoTime() {
         return nanos;
     }
 

@@ -3,8 +3,8 @@ package io.elastickv.embedded.internal.node.disposable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.embedded.MeetingPlace;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.Standing;
 import java.io.IOException;
@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class RollCallTest implements Waiting {
+class RollCallTest extends Environment {
 
     private static final long SECOND = 1_000_000_000L;
 
@@ -24,7 +24,7 @@ class RollCallTest implements Waiting {
 
     @Test
     void theNextProcessContinuesTheRollCallOfAProcessThatHasCrashed(@TempDir Path root) throws IOException {
-        RecordStore records = RecordStore.standalone(MeetingPlace.directory(root));
+        RecordStore records = RecordStore.standalone(Environment.SYSTEM, MeetingPlace.directory(root));
         Standing alone = new Standing("", false, Map.of(), Set.of(), Map.of(), Set.of(), false, true);
         Instance crashed = new Instance("1", "crashed", "host:1", true, true);
         records.update(record -> record.instances.put(crashed.id(), crashed));
@@ -47,7 +47,7 @@ class RollCallTest implements Waiting {
 
     @Test
     void noProgressIsHandedOnWhileAMemberIsReachableButCannotAnswer(@TempDir Path root) throws IOException {
-        RecordStore records = RecordStore.standalone(MeetingPlace.directory(root));
+        RecordStore records = RecordStore.standalone(Environment.SYSTEM, MeetingPlace.directory(root));
         Standing connected = new Standing("", false, Map.of(), Set.of(), Map.of(), Set.of("blind"), false, true);
         records.update(record -> {
             record.instances.put("1", new Instance("1", "blind", "host:1", true, true));
@@ -87,7 +87,7 @@ class RollCallTest implements Waiting {
     }
 
     @Override
-    public long nanos() {
+    public long nanoTime() {
         return nanos;
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.directory.Hello;
 import io.elastickv.embedded.internal.node.directory.Identities;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
@@ -311,7 +312,12 @@ class FormationSimulationTest {
             this.node = node;
             this.directory = directory;
             this.identities = new Identities(
-                    "n" + node, directory.nodeId, layout -> directory.layout = layout, () -> world.now, this::refuse);
+                    Environment.SYSTEM,
+                    "n" + node,
+                    directory.nodeId,
+                    layout -> directory.layout = layout,
+                    () -> world.now,
+                    this::refuse);
             this.greeting = new Greeting(this::hello, directory.layout, this);
         }
 
@@ -367,6 +373,7 @@ class FormationSimulationTest {
                 return;
             }
             Formation formation = new Formation(
+                    Environment.SYSTEM,
                     hello(null),
                     seeds(),
                     this::callers,

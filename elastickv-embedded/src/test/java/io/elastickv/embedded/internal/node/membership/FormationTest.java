@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.directory.Hello;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
@@ -86,6 +87,7 @@ class FormationTest {
 
         Forming(Hello self, int polls) {
             formation = new Formation(
+                    Environment.SYSTEM,
                     self,
                     seeds(3),
                     () -> callers,

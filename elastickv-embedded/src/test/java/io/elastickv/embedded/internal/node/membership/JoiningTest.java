@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.membership.JoinProtocol.Join;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
@@ -25,6 +26,7 @@ class JoiningTest {
     private final List<String> outcomes = new ArrayList<>();
     private boolean left;
     private final Joining joining = new Joining(
+            Environment.SYSTEM,
             () -> new Join("n9", "cd", new PeerAddress("h", 9), ""),
             () -> List.of(new PeerAddress("h", 1), new PeerAddress("h", 2)),
             layout -> left,

@@ -6,6 +6,7 @@ import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.node.base.Peers;
@@ -44,7 +45,7 @@ class LeaderTrackerTest {
                 ChannelConfig.builder("elastickv", SELF, new PeerAddress("127.0.0.1", 1), 1)
                         .build(),
                 new LocalReplicasTest.NoOpListener());
-        Router router = new Router(SELF, channel.rpc(), 10, 1_000);
+        Router router = new Router(Environment.SYSTEM, SELF, channel.rpc(), 10, 1_000);
         router.open(
                 List.of(new Claim(SHARD, 1, List.of(new SlotRange(0, 16_383)), List.of("n2", "n3", "n4"))), id -> loop);
         route = Objects.requireNonNull(router.route(SHARD));

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeConfigs;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
@@ -91,13 +92,13 @@ final class LocalReplicasTest {
 
     @BeforeEach
     void open() {
-        directory = NodeDirectory.open(path, SELF);
+        directory = NodeDirectory.open(Environment.SYSTEM, path, SELF);
         layout = new ClusterLayout(List.of(new Member(SELF, "127.0.0.1", 1, directory.nodeId())), 1, 1);
         alone = Configuration.of(
                 List.of(MemberId.of(SELF, ReplicaKey.initial(directory.nodeId()).text())));
         NodeConfig config = NodeConfigs.of(SELF, path, StorageEngine.HEAP, /* acceptMemoryLoss= */ true);
         log = NodeLog.open(NodeLogOptions.of(directory.wal(), SELF));
-        threads = new NodeThreads(SELF, () -> false);
+        threads = new NodeThreads(Environment.SYSTEM, SELF, () -> false);
         ClusterChannel channel = new ClusterChannel(
                 ChannelConfig.builder("elastickv", SELF, config.network().address(), 1)
                         .build(),
@@ -110,7 +111,7 @@ final class LocalReplicasTest {
                         SELF,
                         hosts,
                         members,
-                        RunningReplicas.by(new Router(SELF, channel.rpc(), 10, 1_000), shard -> {}),
+                        RunningReplicas.by(new Router(Environment.SYSTEM, SELF, channel.rpc(), 10, 1_000), shard -> {}),
                         host -> () -> {},
                         List::of,
                         () -> nanos),

@@ -11,6 +11,7 @@ import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
@@ -281,7 +282,16 @@ class SplitRecoveryTest {
     void theParentHasNoCheckpointBeforeTheChildIsSafe() throws IOException {
         startParent();
         ShardCheckpoints checkpoints = new ShardCheckpoints(
-                PARENT, parent, parentCheckpoints, null, Runnable::run, 2, null, null, System::nanoTime);
+                Environment.SYSTEM,
+                PARENT,
+                parent,
+                parentCheckpoints,
+                null,
+                Runnable::run,
+                2,
+                null,
+                null,
+                System::nanoTime);
         assertThatThrownBy(() -> checkpoints.capture(SPLIT_INDEX + 2, 1, THREE)).hasMessageContaining("[5]");
         parent.childIsSafe(CHILD);
         checkpoints.capture(SPLIT_INDEX + 2, 1, THREE).close();

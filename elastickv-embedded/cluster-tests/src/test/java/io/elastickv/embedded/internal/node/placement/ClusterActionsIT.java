@@ -8,10 +8,10 @@ import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.SplitCluster;
-import io.elastickv.embedded.internal.node.base.Waiting;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
@@ -74,7 +74,7 @@ final class ClusterActionsIT {
         ClusterVersion version = new ClusterVersion();
         version.raise(activeVersion);
         return new ClusterActions(
-                shard -> ledBy(leader.name()), leader.control(), shard -> List.of(), version, Waiting.REAL);
+                shard -> ledBy(leader.name()), leader.control(), shard -> List.of(), version, Environment.SYSTEM);
     }
 
     /** A leader of cluster version 2 cannot decode the limit, so the limit is not sent during a rolling upgrade. */
@@ -106,7 +106,11 @@ final class ClusterActionsIT {
                     .findFirst()
                     .orElseThrow();
             ClusterActions mistaken = new ClusterActions(
-                    shard -> ledBy(follower), leader.control(), shard -> List.of(), new ClusterVersion(), Waiting.REAL);
+                    shard -> ledBy(follower),
+                    leader.control(),
+                    shard -> List.of(),
+                    new ClusterVersion(),
+                    Environment.SYSTEM);
             assertThat(mistaken.transfer(SHARD, follower).state()).isEqualTo(Answer.State.NO_LEADER);
 
             // If the leader needs more than a second to confirm its leadership, the result is also NO_LEADER.
@@ -132,7 +136,7 @@ final class ClusterActionsIT {
                     leader(cluster, SHARD).control(),
                     shard -> names,
                     new ClusterVersion(),
-                    Waiting.REAL);
+                    Environment.SYSTEM);
             assertThat(answered(() -> actions.ownership(SHARD)).slots()).isNotEmpty();
             // The search for the leader gives each replica only 200 ms.
             Awaitility.await()
@@ -144,7 +148,7 @@ final class ClusterActionsIT {
                                     leader(cluster, SHARD).control(),
                                     shard -> List.of(),
                                     new ClusterVersion(),
-                                    Waiting.REAL)
+                                    Environment.SYSTEM)
                             .ownership(SHARD))
                     .isNull();
         }

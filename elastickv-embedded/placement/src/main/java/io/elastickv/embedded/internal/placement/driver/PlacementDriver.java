@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.placement.driver;
 
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.placement.catalog.CatalogDelta;
 import io.elastickv.embedded.internal.placement.catalog.CatalogEdit;
 import io.elastickv.embedded.internal.placement.catalog.CatalogException;
@@ -79,6 +80,7 @@ public final class PlacementDriver {
      *     sequentially
      */
     public PlacementDriver(
+            Environment environment,
             CatalogStore store,
             Observations observations,
             Actions actions,
@@ -92,7 +94,7 @@ public final class PlacementDriver {
         this.events = events;
         this.initial = initial;
         this.settings = settings;
-        this.stepRunner = new StepRunner(executor);
+        this.stepRunner = new StepRunner(environment, executor);
         this.warnings = new MemoryWarnings(events);
     }
 

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.placement.driver;
 
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.placement.catalog.CatalogEdit;
 import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
 import io.elastickv.embedded.internal.placement.catalog.PastOperation;
@@ -38,9 +39,11 @@ final class StepRunner {
             EnumSet.of(Phase.REMOVE, Phase.TAKE_BACK, Phase.TRANSFER, Phase.HAND_OVER);
 
     private final Executor executor;
+    private final Environment environment;
     private final Map<Long, StepAttempt> attempts = new TreeMap<>();
 
-    StepRunner(Executor executor) {
+    StepRunner(Environment environment, Executor executor) {
+        this.environment = environment;
         this.executor = executor;
     }
 
@@ -96,9 +99,9 @@ final class StepRunner {
         return edit;
     }
 
-    private static StepResult joined(CompletableFuture<StepResult> result) {
+    private StepResult joined(CompletableFuture<StepResult> result) {
         try {
-            return result.join();
+            return environment.join(result);
         } catch (CompletionException e) {
             if (e.getCause() instanceof Error error) {
                 throw error;

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.placement.driver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogException;
 import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
@@ -83,7 +84,14 @@ final class DriverRig {
             }
         };
         return new PlacementDriver(
-                by, world, world, events, () -> CatalogState.initial(layout), settings, Runnable::run);
+                Environment.SYSTEM,
+                by,
+                world,
+                world,
+                events,
+                () -> CatalogState.initial(layout),
+                settings,
+                Runnable::run);
     }
 
     /** Replaces the placement driver with a successor whose clock is ahead by {@code clockErrorMillis}. */

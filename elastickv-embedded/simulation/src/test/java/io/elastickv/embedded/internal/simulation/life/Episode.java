@@ -1,0 +1,270 @@
+package io.elastickv.embedded.internal.simulation.life;
+
+import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvException;
+import io.elastickv.embedded.internal.simulation.process.MemoryFiles;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Something that happens to a settled cluster. Afterwards, the cluster must settle again without a loss, a failed node
+ * or an operator, unless the episode calls {@link Life#allowLoss}.
+ */
+enum Episode {
+    /** Replaces the instances one at a time. */
+    ROLLOUT {
+        @Override
+        void run(Life life) {
+            for (Instance old : life.all()) {
+                life.awaitReady(life.startSome(1));
+                life.stopAndWait(List.of(old));
+            }
+        }
+    },
+
+    /** Starts new instances, and stops all old ones whether or not the new ones are ready. */
+    REPLACEMENT {
+        @Override
+        void run(Life life) {
+            List<Instance> old = life.all();
+            life.startSome(life.random.nextInt(1, 4));
+            life.pass(life.between(0, 4 * SECOND));
+            life.stopAndWait(old);
+        }
+    },
+
+    /** Stops any subset, and starts other instances if none is left. */
+    SCALING {
+        @Override
+        void run(Life life) {
+            life.stopAndWait(life.some());
+            life.startSome(life.random.nextInt(life.instances.isEmpty() ? 1 : 0, 3));
+        }
+    },
+
+    /** Stops all instances while a storage-less node is connected, which must notice the end of its cluster. */
+    SCALING_TO_ZERO {
+        @Override
+        void run(Life life) {
+            Instance client = life.startOutsider(life.database, true);
+            life.await(
+                    "a storage-less node is not served",
+                    20 * SECOND,
+                    () -> life.serving(List.of(client)) == 1 ? null : client.toString());
+            life.stopAndWait(life.all());
+            life.startSome(life.random.nextInt(1, 4));
+            life.await(
+                    "a storage-less node outlives its cluster",
+                    20 * SECOND,
+                    () -> client.failure == null ? client.toString() : null);
+            client.end();
+        }
+    },
+
+    /** Damages the final backup. */
+    DAMAGED_BACKUP {
+        @Override
+        void run(Life life) {
+            life.stopAndWait(life.all());
+            life.database.streams.replaceAll(
+                    (name, bytes) -> name.endsWith("-final") ? Arrays.copyOf(bytes, bytes.length / 2) : bytes);
+            life.allowLoss();
+            life.startSome(life.random.nextInt(1, 3));
+        }
+    },
+
+    /** Destroys one of several instances. */
+    LOST_INSTANCE {
+        @Override
+        void run(Life life) {
+            growToTwo(life);
+            Instance lost = life.pick(life.instances);
+            lost.end();
+            List<Instance> survivors = life.all();
+            if (life.chance(2)) {
+                life.restart(lost, false);
+            }
+            awaitService(life, survivors, survivors.size());
+        }
+    },
+
+    /** Kills any subset, which restarts with its files. */
+    CRASH {
+        @Override
+        void run(Life life) {
+            List<Instance> crashed = life.some();
+            List<Path> earlier = crashed.stream()
+                    .map(instance -> MemoryFiles.create(instance.temporaryDirectory()))
+                    .toList();
+            life.pass(SECOND);
+            crashed.forEach(Instance::end);
+            for (Instance instance : crashed) {
+                if (life.bug == Life.Bug.DISK_GOES_BACK) {
+                    instance.leftFiles = earlier.get(crashed.indexOf(instance));
+                }
+                life.pass(life.between(0, 12 * SECOND / crashed.size()));
+                life.restart(instance, true);
+            }
+        }
+    },
+
+    /** Destroys any subset with its files. */
+    LOST_MACHINES {
+        @Override
+        void run(Life life) {
+            life.allowLoss();
+            life.some().forEach(Instance::end);
+            life.startSome(life.random.nextInt(life.instances.isEmpty() ? 1 : 0, 3));
+        }
+    },
+
+    /** Starts new instances beside the old ones, and then kills all new ones. */
+    BAD_IMAGE {
+        @Override
+        void run(Life life) {
+            if (life.episodes.size() > 1) {
+                life.pass(185 * SECOND); // The promise is for instances whose own probation is over.
+            }
+            List<Instance> old = life.all();
+            List<Instance> bad = life.startSome(life.random.nextInt(1, 5));
+            life.pass(life.between(0, 8 * SECOND));
+            bad.forEach(Instance::end);
+            awaitService(life, old, old.size());
+        }
+    },
+
+    /** Destroys all instances. The next processes read a key at startup, and are killed if that takes a few seconds. */
+    CRASH_LOOP {
+        @Override
+        void run(Life life) {
+            life.allowLoss();
+            life.all().forEach(Instance::end);
+            Instance instance = life.startSome(1).get(0);
+            for (int attempt = 0; !readsAtStartup(life, instance); attempt++) {
+                life.check(attempt < 40, () -> "the crash loop does not end");
+                instance = life.restart(instance, life.chance(2));
+            }
+        }
+    },
+
+    /** Cuts one of several instances off. One side must then serve all keys. */
+    PARTITION {
+        @Override
+        void run(Life life) {
+            growToTwo(life);
+            life.isolate(List.of(life.pick(life.instances)));
+            awaitService(life, life.all(), 1);
+            life.pass(life.between(0, 15 * SECOND));
+        }
+    },
+
+    /** Pauses one instance. */
+    PAUSE {
+        @Override
+        void run(Life life) {
+            life.pick(life.instances).setPaused(true);
+            life.pass(life.between(0, 25 * SECOND));
+        }
+    },
+
+    /** Pauses all instances until a successor serves. Calls are waiting when the old instances continue. */
+    LONG_PAUSE {
+        @Override
+        void run(Life life) {
+            life.allowLoss();
+            List<Instance> old = life.all();
+            old.forEach(instance -> instance.setPaused(true));
+            List<Instance> successors = life.startSome(1);
+            life.awaitReady(successors);
+            awaitService(life, successors, 1);
+            old.forEach(instance -> life.counters.callAll(instance, life.chance(2)));
+        }
+    },
+
+    /** Disturbs the meeting place, while the cluster must keep serving. */
+    DATABASE_OUTAGE {
+        @Override
+        void run(Life life) {
+            SimulatedDatabase.Fault fault = life.pick(List.of(SimulatedDatabase.Fault.values()));
+            life.await(
+                    "a former instance stays in the record",
+                    60 * SECOND,
+                    () -> life.database.values("instance").size() == life.instances.size()
+                            ? null
+                            : life.database.lines().toString());
+            life.pass(3 * SECOND);
+            life.instances.forEach(instance -> instance.databaseFault = fault);
+            life.pass(life.between(0, 20 * SECOND));
+            awaitService(life, life.all(), life.instances.size());
+        }
+    },
+
+    /** Empties the meeting place, or restores a dump from before a change of the instances. */
+    RESTORED_DUMP {
+        @Override
+        void run(Life life) {
+            SimulatedDatabase dump = life.chance(4) ? new SimulatedDatabase(life) : life.database.dump();
+            SCALING.run(life);
+            life.settle();
+            life.trace("the meeting place goes back");
+            life.database.restore(dump);
+            life.pass(5 * SECOND);
+        }
+    },
+
+    /** Starts an instance on a copy of the meeting place, which must not get into the cluster. */
+    COPIED_DATABASE {
+        @Override
+        void run(Life life) {
+            Instance staging = life.startOutsider(life.database.dump(), false);
+            life.await(
+                    "an instance from a copy is not refused",
+                    20 * SECOND,
+                    () -> staging.failure == null ? staging.toString() : null);
+            staging.end();
+        }
+    },
+
+    /** Injects overlapping faults. */
+    CHAOS {
+        @Override
+        void run(Life life) {
+            life.chaos.run();
+        }
+    };
+
+    abstract void run(Life life);
+
+    private static void growToTwo(Life life) {
+        if (life.instances.size() == 1) {
+            life.startSome(1);
+            life.settle();
+        }
+    }
+
+    private static void awaitService(Life life, List<Instance> some, int least) {
+        life.await(
+                "the remaining instances do not serve",
+                20 * SECOND,
+                () -> life.serving(some) >= least ? null : some.toString());
+    }
+
+    private static boolean readsAtStartup(Life life, Instance instance) {
+        CompletableFuture<Boolean> read = new CompletableFuture<>();
+        life.pass(SECOND);
+        instance.soon(() -> {
+            try {
+                instance.node.store().transact(transaction -> transaction.get(Bytes.utf8("a")));
+                read.complete(true);
+            } catch (ElastickvException e) {
+                life.trace(instance + " cannot read: " + e.getMessage());
+            }
+        });
+        life.pass(life.between(4 * SECOND, 8 * SECOND));
+        return read.isDone();
+    }
+}

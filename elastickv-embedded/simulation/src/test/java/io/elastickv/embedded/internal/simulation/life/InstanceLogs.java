@@ -1,0 +1,41 @@
+package io.elastickv.embedded.internal.simulation.life;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.turbo.TurboFilter;
+import ch.qos.logback.core.spi.FilterReply;
+import io.elastickv.embedded.internal.simulation.process.VirtualThreads;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Marker;
+import org.slf4j.helpers.FormattingTuple;
+import org.slf4j.helpers.MessageFormatter;
+
+/** Adds the nodes' logs to the trace of their life, and turns an error with an exception into a violation. */
+final class InstanceLogs extends TurboFilter {
+    private static final Level TRACED = Boolean.getBoolean("sim.log") ? Level.DEBUG : Level.INFO;
+
+    @Override
+    public FilterReply decide(
+            Marker marker,
+            Logger logger,
+            Level level,
+            String format,
+            Object @Nullable [] arguments,
+            @Nullable Throwable thrown) {
+        if (!(VirtualThreads.currentProcess() instanceof Instance instance)) {
+            return FilterReply.NEUTRAL;
+        }
+        if (format != null
+                && !instance.isDead()
+                && level.isGreaterOrEqual(instance.life.isTraced() ? TRACED : Level.ERROR)) {
+            FormattingTuple line = MessageFormatter.arrayFormat(format, arguments);
+            Throwable cause = thrown != null ? thrown : line.getThrowable();
+            instance.life.trace(instance + " " + level + " " + line.getMessage() + (cause == null ? "" : ": " + cause));
+            if (level == Level.ERROR && cause != null) {
+                instance.life.threads.fail(
+                        new AssertionError("an error is logged: " + line.getMessage() + ": " + cause, cause));
+            }
+        }
+        return FilterReply.DENY;
+    }
+}

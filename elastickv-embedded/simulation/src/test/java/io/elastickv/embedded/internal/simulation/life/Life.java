@@ -1,0 +1,301 @@
+package io.elastickv.embedded.internal.simulation.life;
+
+import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
+import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
+
+import io.elastickv.api.ElastickvException;
+import io.elastickv.embedded.internal.simulation.process.MemoryFiles;
+import io.elastickv.embedded.internal.simulation.process.VirtualNetwork;
+import io.elastickv.embedded.internal.simulation.process.VirtualThreads;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One life of a cluster of disposable instances: the founding, and then a few {@linkplain Episode episodes}. This class
+ * plays the platform and the operator. A seed determines everything.
+ */
+final class Life {
+    /** A broken assumption, which the checks must notice. */
+    enum Bug {
+        NONE,
+        DATABASE_DOES_NOT_COMPARE,
+        CLOCK_STOPS_IN_A_PAUSE,
+        DISK_GOES_BACK
+    }
+
+    private static final long POLL_NANOS = 500 * MILLI;
+    private static final long SETTLE_NANOS = 240 * SECOND;
+
+    final VirtualThreads threads = new VirtualThreads();
+    final SplittableRandom random;
+    final Bug bug;
+    final VirtualNetwork network;
+    final SimulatedDatabase database = new SimulatedDatabase(this);
+    final Counters counters = new Counters(this);
+    final LifeChecks checks = new LifeChecks(this);
+    final Chaos chaos = new Chaos(this);
+
+    /** The running processes of the application. */
+    final List<Instance> instances = new ArrayList<>();
+
+    final int shards;
+    final boolean acceptsLoss;
+    final boolean leaseReads;
+    final boolean namesMachines;
+    final boolean fixesDirectories;
+    final long maxClockErrorMillis;
+    final Duration backupInterval;
+    final List<Episode> episodes = new ArrayList<>();
+
+    /** Whether the operator follows the advice of a node that reports an outage. */
+    boolean hasOperator;
+
+    /** Summarizes the results of all calls and the changes of the record, with their times. */
+    long digest;
+
+    private final List<Instance> started = new ArrayList<>();
+    private final boolean traced;
+    private int machines;
+
+    Life(long seed, Bug bug, boolean traced) {
+        this.random = new SplittableRandom(seed);
+        this.bug = bug;
+        this.traced = traced;
+        this.network = new VirtualNetwork(threads, random.split());
+        this.shards = random.nextInt(1, 4);
+        this.acceptsLoss = chance(2);
+        this.leaseReads = chance(3);
+        this.namesMachines = chance(4);
+        this.fixesDirectories = chance(3);
+        this.maxClockErrorMillis = pick(List.of(0L, 500L, 60_000L));
+        this.backupInterval = Duration.ofSeconds(pick(List.of(10, 60)));
+        for (int left = random.nextInt(1, 3); left > 0; left--) {
+            episodes.add(chance(5) ? Episode.CHAOS : pick(List.of(Episode.values())));
+        }
+    }
+
+    /** Runs the life, and returns the first violation, or null. */
+    @Nullable
+    Throwable run() {
+        return threads.run(() -> {
+            try {
+                live();
+            } catch (AssertionError e) {
+                threads.fail(e);
+            } finally {
+                started.forEach(Instance::end);
+                threads.sleep(1);
+            }
+        });
+    }
+
+    private void live() {
+        trace("shards " + shards + ", acceptsLoss " + acceptsLoss + ", leaseReads " + leaseReads);
+        counters.keepCalling();
+        startSome(random.nextInt(1, 4));
+        settle();
+        for (Episode episode : episodes) {
+            trace("episode " + episode);
+            episode.run(this);
+            settle();
+        }
+        if (chance(20)) {
+            await("the meeting place is not cleaned up", SETTLE_NANOS, checks::leftovers);
+        }
+    }
+
+    // ---- the platform
+
+    List<Instance> startSome(int count) {
+        return Stream.generate(() -> start(++machines, MemoryFiles.create(null)))
+                .limit(count)
+                .toList();
+    }
+
+    /** Ends a process, and starts the application again on the same machine. */
+    Instance restart(Instance old, boolean keepsFiles) {
+        old.end();
+        return start(old.machine, keepsFiles ? old.leftFiles : MemoryFiles.create(null));
+    }
+
+    private Instance start(int machine, Path files) {
+        Instance instance = new Instance(this, machine, files);
+        started.add(instance);
+        instances.add(instance);
+        instance.start(database, false);
+        return instance;
+    }
+
+    /** Starts a process that the platform does not manage. */
+    Instance startOutsider(SimulatedDatabase place, boolean storageless) {
+        Instance instance = new Instance(this, ++machines, MemoryFiles.create(null));
+        started.add(instance);
+        instance.start(place, storageless);
+        return instance;
+    }
+
+    /** Lets time pass, during which the platform probes the instances and restarts the failed ones. */
+    void pass(long nanos) {
+        for (long left = nanos; left > 0; left -= POLL_NANOS) {
+            instances.forEach(Instance::probe);
+            threads.sleep(Math.min(left, POLL_NANOS));
+            for (Instance instance : List.copyOf(instances)) {
+                if (instance.failure != null && !instance.stopping) {
+                    check(
+                            checks.lossIsAllowed,
+                            () -> "a healthy instance fails: " + instance + ": " + instance.failure);
+                    restart(instance, true);
+                } else if (hasOperator && instance.reportsOutage && chance(10)) {
+                    instance.soon(() -> acceptLoss(instance));
+                }
+            }
+            if (threads.hasFailed()) {
+                throw new AssertionError("a check has failed");
+            }
+        }
+    }
+
+    private void acceptLoss(Instance instance) {
+        try {
+            trace("the operator accepts: " + instance.node.admin().acceptLoss(Duration.ofSeconds(5)));
+        } catch (ElastickvException e) {
+            trace("the operator is refused: " + e.getMessage());
+        }
+    }
+
+    /** Waits until {@code obstacle} returns null. */
+    void await(String violation, long nanos, Supplier<@Nullable String> obstacle) {
+        long deadlineNanos = now() + nanos;
+        String problem;
+        do {
+            pass(POLL_NANOS);
+            problem = obstacle.get();
+        } while (problem != null && now() < deadlineNanos);
+        if (problem != null) {
+            throw new AssertionError(violation + ": " + problem);
+        }
+    }
+
+    void awaitReady(List<Instance> some) {
+        await(
+                "an instance does not become ready",
+                SETTLE_NANOS,
+                () -> some.stream()
+                        .map(instance -> instance.unreadiness)
+                        .filter(Objects::nonNull)
+                        .findFirst()
+                        .orElse(null));
+    }
+
+    void stopAndWait(List<Instance> some) {
+        some.forEach(Instance::stop);
+        await(
+                "a hand-over takes too long",
+                24 * SECOND,
+                () -> some.stream().allMatch(Instance::isDead) ? null : some.toString());
+    }
+
+    /** Returns how many of the instances can write all counters. */
+    long serving(List<Instance> some) {
+        List<CompletableFuture<Boolean>> results =
+                some.stream().map(instance -> counters.callAll(instance, true)).toList();
+        for (int i = 0; i < 60 && !results.stream().allMatch(CompletableFuture::isDone); i++) {
+            threads.sleep(100 * MILLI);
+        }
+        return results.stream().filter(result -> result.getNow(false)).count();
+    }
+
+    /** Ends all faults, and waits until every instance serves again. */
+    void settle() {
+        heal();
+        await("the cluster does not settle", SETTLE_NANOS, () -> {
+            String problem = checks.unsettled();
+            return problem != null
+                    ? problem
+                    : serving(instances) < instances.size() ? "a call fails" : checks.unsettled();
+        });
+        trace("the cluster has settled");
+        instances.forEach(instance -> instance.excused = false);
+        checks.lossIsAllowed = false;
+        hasOperator = false;
+    }
+
+    void heal() {
+        network.heal();
+        for (Instance instance : instances) {
+            instance.databaseFault = SimulatedDatabase.Fault.NONE;
+            instance.setPaused(false);
+        }
+    }
+
+    /** Permits a reported loss until the cluster has settled. An operator helps only if the settings require one. */
+    void allowLoss() {
+        checks.lossIsAllowed = true;
+        hasOperator = !acceptsLoss;
+    }
+
+    void isolate(List<Instance> some) {
+        trace(some + " are cut off");
+        network.isolate(some.stream().map(Instance::address).toList());
+    }
+
+    // ---- randomness and reporting
+
+    List<Instance> all() {
+        return List.copyOf(instances);
+    }
+
+    /** Returns a subset of the instances with at least one element. */
+    List<Instance> some() {
+        Instance included = pick(instances);
+        return instances.stream()
+                .filter(instance -> instance == included || chance(2))
+                .toList();
+    }
+
+    <T> T pick(List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+
+    boolean chance(int oneIn) {
+        return random.nextInt(oneIn) == 0;
+    }
+
+    long between(long least, long bound) {
+        return random.nextLong(least, bound);
+    }
+
+    long now() {
+        return threads.time.now();
+    }
+
+    void note(long value) {
+        digest = 31 * (31 * digest + now()) + value;
+    }
+
+    void check(boolean holds, Supplier<String> violation) {
+        if (!holds) {
+            trace("VIOLATION " + violation.get());
+            threads.fail(new AssertionError(violation.get()));
+        }
+    }
+
+    boolean isTraced() {
+        return traced;
+    }
+
+    void trace(String event) {
+        if (traced) {
+            System.out.printf(Locale.ROOT, "%8.3f %s%n", now() / 1e9, event);
+        }
+    }
+}

@@ -1,0 +1,118 @@
+package io.elastickv.embedded.internal.simulation.life;
+
+import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
+
+import io.elastickv.embedded.internal.node.EmbeddedNode;
+import io.elastickv.embedded.internal.node.NodeInspection;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
+import io.elastickv.embedded.internal.placement.plan.model.NodeState;
+import io.elastickv.embedded.internal.raft.core.model.Configuration;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Checks the cluster's record against ADR 0081, and tells whether the cluster has settled. */
+final class LifeChecks {
+    static final String RECORD_GOES_BACK = "the record goes back";
+
+    /** Whether the faults since the cluster last settled excuse a reported loss. */
+    boolean lossIsAllowed;
+
+    private final Life life;
+    private long losses;
+
+    LifeChecks(Life life) {
+        this.life = life;
+    }
+
+    void recordChanged(SimulatedDatabase before, SimulatedDatabase after) {
+        life.note(after.lines().hashCode());
+        life.check(
+                after.number("revision") > before.number("revision")
+                        && after.number("losses") >= before.number("losses")
+                        && after.number("high") >= before.number("high"),
+                () -> RECORD_GOES_BACK);
+        if (after.number("losses") <= losses) {
+            return;
+        }
+        losses = after.number("losses");
+        life.check(lossIsAllowed, () -> "a loss is recorded needlessly: " + after.values("lastLoss"));
+        life.check(
+                life.acceptsLoss || before.values("accepted").contains("true"),
+                () -> "a loss is recorded that nobody has accepted");
+        life.counters.lossRecorded(!after.values("state").contains("RUNNING"));
+        for (Instance instance : life.instances) {
+            // Nothing can fence an instance that reaches neither the meeting place nor the instance that has decided.
+            instance.excused |= instance.node != null
+                    && !isListed(instance)
+                    && (instance.databaseFault != SimulatedDatabase.Fault.NONE
+                            || life.now() - instance.impairedUntilNanos < 4 * SECOND);
+        }
+    }
+
+    private boolean isListed(Instance instance) {
+        return life.database.values("instance").stream()
+                .anyMatch(line -> line.contains(" " + instance.address() + ":"));
+    }
+
+    /** Returns why the cluster has not settled, or null if the ready instances are its members and hold all votes. */
+    @Nullable
+    String unsettled() {
+        Set<String> names = new TreeSet<>();
+        for (Instance instance : life.instances) {
+            if (instance.stopping || instance.unreadiness != null) {
+                return instance + ": " + (instance.stopping ? "the process is stopping" : instance.unreadiness);
+            }
+            if (!isListed(instance)
+                    || !life.database
+                            .values("cluster")
+                            .contains(instance.node.cluster().clusterId())) {
+                return instance + " is not in the record";
+            }
+            names.add(instance.node.name());
+        }
+        for (Instance instance : life.instances) {
+            CatalogState catalog = NodeInspection.catalog((EmbeddedNode) instance.node);
+            if (!catalog.nodes().keySet().equals(names)
+                    || !catalog.running().isEmpty()
+                    || catalog.nodes().values().stream()
+                            .anyMatch(node -> node.lifecycle() != NodeState.Lifecycle.ACTIVE)) {
+                return instance + " knows " + catalog.nodes().values() + " and "
+                        + catalog.running().values();
+            }
+            for (ShardHost replica : ((EmbeddedNode) instance.node).hosts().values()) {
+                Configuration members = replica.group().status().committedConfiguration();
+                if (members.voters().size() < Math.min(2, names.size())
+                        || !members.members().stream()
+                                .allMatch(member -> isRunning(replica.group().groupId(), member))) {
+                    return instance + " has group " + replica.group().groupId() + " with " + members;
+                }
+            }
+        }
+        return null;
+    }
+
+    private boolean isRunning(int group, String member) {
+        return life.instances.stream()
+                .map(instance -> ((EmbeddedNode) instance.node).hosts().get(group))
+                .anyMatch(replica -> replica != null && replica.member().equals(member));
+    }
+
+    /** Describes what is obsolete in the meeting place, or returns null. */
+    @Nullable
+    String leftovers() {
+        SimulatedDatabase database = life.database;
+        Set<String> backups = database.values("backup").stream()
+                .map(line -> line.split(" ")[0])
+                .collect(Collectors.toSet());
+        boolean clean = database.values("instance").size() == life.instances.size()
+                && database.values("lost").isEmpty()
+                && database.lines().containsAll(List.of("rollCall=0", "accepted=false", "founder=", "upload="))
+                && !backups.isEmpty()
+                && backups.equals(database.streams.keySet());
+        return clean ? null : database.lines() + " with the streams " + database.streams.keySet();
+    }
+}

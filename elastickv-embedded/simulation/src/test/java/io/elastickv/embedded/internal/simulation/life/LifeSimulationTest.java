@@ -1,0 +1,81 @@
+package io.elastickv.embedded.internal.simulation.life;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.LoggerContext;
+import io.elastickv.embedded.SeedCount;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs whole lives of a cluster on the production node. {@code -Dsim.lives} and {@code -Dsim.first} select the seeds,
+ * and {@code -Dsim.seed} runs one seed and prints its events.
+ */
+@Tag("simulation")
+class LifeSimulationTest {
+    @BeforeAll
+    static void prepare() {
+        InstanceLogs logs = new InstanceLogs();
+        logs.start();
+        ((LoggerContext) LoggerFactory.getILoggerFactory()).addTurboFilter(logs);
+        // Only the first node in a JVM warms up its code, which would change the events of the first life.
+        new Life(0, Life.Bug.NONE, false).run();
+    }
+
+    @Test
+    @Tag(SeedCount.TAG)
+    void thePromisesHoldAndTheClusterSettles() {
+        Long only = Long.getLong("sim.seed");
+        long first = only != null ? only : Long.getLong("sim.first", 0);
+        long end = first + (only != null ? 1 : SeedCount.of("sim.lives", 240));
+        for (long seed = first; seed < end; seed++) {
+            Life life = new Life(seed, Life.Bug.NONE, only != null);
+            Throwable violation = life.run();
+            if (violation != null) {
+                throw new AssertionError("-Dsim.seed=" + seed + " " + life.episodes + ": " + violation, violation);
+            }
+        }
+    }
+
+    @Test
+    void aSeedDeterminesAllEvents() {
+        for (long seed = 0; seed < 4; seed++) {
+            Life once = new Life(seed, Life.Bug.NONE, false);
+            Life again = new Life(seed, Life.Bug.NONE, false);
+            once.run();
+            again.run();
+            assertThat(again.digest).isNotZero().isEqualTo(once.digest);
+        }
+    }
+
+    @Test
+    void findsAMeetingPlaceThatDoesNotCompare() {
+        assertFound(Life.Bug.DATABASE_DOES_NOT_COMPARE, Episode.REPLACEMENT, LifeChecks.RECORD_GOES_BACK);
+    }
+
+    @Test
+    void findsAPausedNodeThatIsNotFenced() {
+        assertFound(Life.Bug.CLOCK_STOPS_IN_A_PAUSE, Episode.LONG_PAUSE, Counters.TWO_CLUSTERS);
+    }
+
+    @Test
+    void findsAnUnreportedLoss() {
+        assertFound(Life.Bug.DISK_GOES_BACK, Episode.CRASH, Counters.LOST_WRITE);
+    }
+
+    private static void assertFound(Life.Bug bug, Episode episode, String violation) {
+        long found = LongStream.range(0, 2_000)
+                .filter(seed -> {
+                    Life life = new Life(seed, bug, false);
+                    return life.episodes.equals(List.of(episode))
+                            && String.valueOf(life.run()).contains(violation);
+                })
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("no seed finds " + bug));
+        assertThat(new Life(found, Life.Bug.NONE, false).run()).isNull();
+    }
+}

@@ -1,0 +1,165 @@
+package io.elastickv.embedded.internal.simulation.life;
+
+import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
+import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
+
+import io.elastickv.embedded.MeetingPlace;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A meeting place, to which each process has its own unreliable connection. */
+final class SimulatedDatabase {
+    /** How a connection misbehaves. */
+    enum Fault {
+        NONE,
+        SLOW,
+        DOWN,
+        /** Calls take longer than their timeout, and may take effect long after that. */
+        HANGING,
+        /** Calls fail before or after they take effect, and a write may report false although it has succeeded. */
+        LOSSY
+    }
+
+    final Map<String, byte[]> streams = new TreeMap<>();
+
+    private final Life life;
+    private MeetingPlace.@Nullable Entry record;
+
+    SimulatedDatabase(Life life) {
+        this.life = life;
+    }
+
+    SimulatedDatabase dump() {
+        SimulatedDatabase copy = new SimulatedDatabase(life);
+        copy.restore(this);
+        return copy;
+    }
+
+    void restore(SimulatedDatabase dump) {
+        record = dump.record;
+        streams.clear();
+        streams.putAll(dump.streams);
+    }
+
+    List<String> lines() {
+        return record == null
+                ? List.of()
+                : record.text().lines().filter(line -> line.contains("=")).toList();
+    }
+
+    /** Returns the values of a field of the cluster's record. */
+    List<String> values(String field) {
+        return lines().stream()
+                .filter(line -> line.startsWith(field + "="))
+                .map(line -> line.substring(field.length() + 1))
+                .toList();
+    }
+
+    long number(String field) {
+        return values(field).stream().mapToLong(Long::parseLong).sum();
+    }
+
+    private boolean write(Instance writer, MeetingPlace.@Nullable Entry expected, String text) {
+        if (!Objects.equals(expected, record) && life.bug != Life.Bug.DATABASE_DOES_NOT_COMPARE) {
+            return false;
+        }
+        SimulatedDatabase before = dump();
+        record = new MeetingPlace.Entry(text, text);
+        if (life.isTraced()) {
+            life.trace(writer + " writes " + linesNotIn(before) + " over " + before.linesNotIn(this));
+        }
+        if (this == life.database) {
+            life.checks.recordChanged(before, this);
+        }
+        return true;
+    }
+
+    private List<String> linesNotIn(SimulatedDatabase other) {
+        return lines().stream()
+                .filter(line ->
+                        !other.lines().contains(line) && !line.matches("(revision|writer|high|crc\\w*|checksum)=.*"))
+                .toList();
+    }
+
+    /** The meeting place as one process sees it. */
+    final class Connection implements MeetingPlace {
+        private final Instance instance;
+
+        Connection(Instance instance) {
+            this.instance = instance;
+        }
+
+        private <T> T call(Supplier<T> call) throws IOException {
+            Fault fault = instance.databaseFault;
+            long nanos = switch (fault) {
+                case SLOW -> life.between(100 * MILLI, 3 * SECOND);
+                case HANGING -> life.between(10 * SECOND, 30 * SECOND);
+                default -> life.between(MILLI, 20 * MILLI);
+            };
+            if (fault != Fault.NONE) {
+                instance.impairedUntilNanos = Math.max(instance.impairedUntilNanos, life.now() + nanos);
+            }
+            boolean fails = fault == Fault.DOWN || (fault != Fault.NONE && fault != Fault.SLOW && life.chance(2));
+            // A request that is on its way takes effect even if its sender has given up or has died.
+            CompletableFuture<T> reply = new CompletableFuture<>();
+            if (fault != Fault.DOWN && !instance.isDead() && (!fails || life.chance(2))) {
+                long lateNanos = fails && life.chance(2) ? life.between(0, 20 * SECOND) : 0;
+                life.threads.time.after(life.between(0, nanos) + lateNanos, () -> reply.complete(call.get()));
+            }
+            instance.park(nanos);
+            if (fails || !reply.isDone()) {
+                throw new IOException("the simulated database has not answered");
+            }
+            return reply.join();
+        }
+
+        @Override
+        public Optional<Entry> read(String name) throws IOException {
+            return call(() -> Optional.ofNullable(record));
+        }
+
+        @Override
+        public boolean compareAndSet(String name, @Nullable Entry expected, String text) throws IOException {
+            life.chaos.atCriticalMoment(instance);
+            return call(() -> write(instance, expected, text))
+                    && (instance.databaseFault != Fault.LOSSY || life.chance(2));
+        }
+
+        @Override
+        public void writeStream(String name, InputStream data, long length) throws IOException {
+            byte[] bytes = data.readAllBytes();
+            life.chaos.atCriticalMoment(instance);
+            call(() -> streams.putIfAbsent(name, new byte[0]));
+            instance.park(life.between(0, SECOND));
+            call(() -> streams.put(name, bytes));
+        }
+
+        @Override
+        public InputStream readStream(String name) throws IOException {
+            byte[] bytes = call(() -> streams.get(name));
+            if (bytes == null) {
+                throw new IOException("there is no stream " + name);
+            }
+            return new ByteArrayInputStream(bytes);
+        }
+
+        @Override
+        public List<String> streams() throws IOException {
+            return call(() -> List.copyOf(streams.keySet()));
+        }
+
+        @Override
+        public void deleteStream(String name) throws IOException {
+            call(() -> streams.remove(name));
+        }
+    }
+}

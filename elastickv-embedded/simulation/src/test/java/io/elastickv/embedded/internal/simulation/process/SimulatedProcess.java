@@ -1,0 +1,330 @@
+package io.elastickv.embedded.internal.simulation.process;
+
+import static io.elastickv.embedded.internal.simulation.VirtualTime.MICRO;
+import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
+
+import io.elastickv.embedded.internal.memory.MemoryGuard;
+import io.elastickv.embedded.internal.memory.SimulatedMemory;
+import io.elastickv.embedded.internal.node.base.NodeEnvironment;
+import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.embedded.internal.raft.log.NodeLog;
+import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
+import io.elastickv.embedded.internal.transport.ChannelConfig;
+import io.elastickv.embedded.internal.transport.ChannelListener;
+import io.elastickv.embedded.internal.transport.NodeChannel;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** The environment of one simulated process, which can be paused and killed. */
+public class SimulatedProcess extends NodeEnvironment {
+    private static final long FIRST_WALL_MILLIS = 1_700_000_000_000L;
+    private static final long FOREVER_NANOS = 1L << 60;
+
+    /** Unwinds the blocked threads of a killed process. */
+    private static final class Killed extends Error {
+        private static final long serialVersionUID = 1;
+
+        Killed() {
+            super("the process was killed", null, false, false);
+        }
+    }
+
+    final VirtualThreads threads;
+
+    private final VirtualNetwork network;
+    private final String host;
+    private final Path temporary;
+    private final SplittableRandom random;
+    private final long clockErrorMillis;
+    private final long firstNanos;
+    private final List<Runnable> held = new ArrayList<>();
+    private final Map<Thread, Wait> waits = new LinkedHashMap<>();
+    private final List<SimulatedChannel> channels = new ArrayList<>();
+    private @Nullable NodeLog log;
+    private boolean logStepPlanned;
+    private boolean paused;
+    private boolean dead;
+
+    /** Creates a process whose files are below {@code temporary}, and whose wall clock has the given error. */
+    public SimulatedProcess(
+            VirtualNetwork network, String host, Path temporary, long clockErrorMillis, SplittableRandom random) {
+        this.threads = network.threads;
+        this.network = network;
+        this.host = host;
+        this.temporary = temporary;
+        this.clockErrorMillis = clockErrorMillis;
+        this.random = random;
+        this.firstNanos = random.nextLong(-(1L << 50), 1L << 50);
+    }
+
+    /** Runs a task of this process after a delay. A pause delays the task further, and a kill drops it. */
+    public final void after(long nanos, Runnable task) {
+        threads.time.after(Math.min(nanos, FOREVER_NANOS), () -> run(task));
+    }
+
+    /** Runs a task after the time that a thread needs to wake up, which is sometimes long. */
+    public final void soon(Runnable task) {
+        after(MICRO + random.nextLong(random.nextInt(200) == 0 ? 30 * MILLI : 100 * MICRO), task);
+    }
+
+    final void run(Runnable task) {
+        if (dead) {
+            return;
+        }
+        if (paused) {
+            held.add(task);
+            return;
+        }
+        threads.process = this;
+        try {
+            task.run();
+        } catch (RuntimeException | Error e) {
+            if (!dead) {
+                throw e;
+            }
+        }
+        planLogStep();
+    }
+
+    private void planLogStep() {
+        NodeLog open = log;
+        if (open != null && !logStepPlanned && (open.hasWrites() || open.hasReads())) {
+            logStepPlanned = true;
+            after(100 * MICRO + random.nextLong(random.nextInt(50) == 0 ? 50 * MILLI : 2 * MILLI), () -> {
+                logStepPlanned = false;
+                open.step();
+            });
+        }
+    }
+
+    // ---- faults
+
+    public final boolean isDead() {
+        return dead;
+    }
+
+    public final boolean isPaused() {
+        return paused;
+    }
+
+    /** Stops or continues all threads of the process. */
+    public void setPaused(boolean pauses) {
+        paused = pauses;
+        if (!pauses) {
+            held.forEach(task -> after(0, task));
+            held.clear();
+        }
+    }
+
+    /**
+     * Ends the process. The blocked threads unwind in the next events and may still change files, so a successor needs
+     * a copy of the files.
+     *
+     * @param resetsConnections whether the peers notice at once, because the machine is still running
+     */
+    public final void kill(boolean resetsConnections) {
+        dead = true;
+        held.clear();
+        channels.forEach(channel -> channel.end(resetsConnections));
+        waits.values().forEach(wait -> threads.time.after(0, wait));
+    }
+
+    // ---- blocking
+
+    /** Continues a blocked thread, once. */
+    private static final class Wait implements Runnable {
+        @Nullable
+        Runnable resume;
+
+        boolean interrupted;
+
+        @Override
+        public void run() {
+            Runnable once = resume;
+            resume = null;
+            if (once != null) {
+                once.run();
+            }
+        }
+    }
+
+    /** Blocks until the future is done, the time has passed or the thread is interrupted. */
+    final void block(CompletableFuture<?> future, long nanos) {
+        Thread self = Thread.currentThread();
+        if (!dead && !future.isDone() && nanos > 0 && !self.isInterrupted()) {
+            Wait wait = new Wait();
+            waits.put(self, wait);
+            after(nanos, wait);
+            future.whenComplete((result, failure) -> soon(wait));
+            planLogStep();
+            threads.block(resume -> wait.resume = resume);
+            waits.remove(self);
+            if (wait.interrupted) {
+                self.interrupt();
+            }
+        }
+        if (dead) {
+            throw new Killed();
+        }
+    }
+
+    final void interrupt(Thread thread) {
+        Wait wait = waits.get(thread);
+        if (wait == null) {
+            thread.interrupt();
+        } else {
+            wait.interrupted = true;
+            soon(wait);
+        }
+    }
+
+    @Override
+    public <T> T get(CompletableFuture<T> future, long nanos)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        block(future, nanos);
+        return future.get(0, TimeUnit.NANOSECONDS);
+    }
+
+    @Override
+    public <T> T join(CompletableFuture<T> future) {
+        boolean interrupted = false;
+        while (!future.isDone()) {
+            interrupted |= Thread.interrupted();
+            block(future, FOREVER_NANOS);
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return future.join();
+    }
+
+    @Override
+    public void park(long nanos) {
+        block(new CompletableFuture<>(), nanos);
+    }
+
+    @Override
+    public void sleep(long millis) throws InterruptedException {
+        park(millis * MILLI);
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+    }
+
+    @Override
+    public BlockingQueue<Runnable> newQueue() {
+        return new LinkedBlockingQueue<>() {
+            private static final long serialVersionUID = 1;
+            private transient CompletableFuture<Boolean> filled = new CompletableFuture<>();
+
+            @Override
+            public boolean offer(Runnable task) {
+                filled.complete(true);
+                return super.offer(task);
+            }
+
+            @Override
+            public Runnable take() throws InterruptedException {
+                if (isEmpty()) {
+                    filled = new CompletableFuture<>();
+                    block(filled, FOREVER_NANOS);
+                }
+                return super.take();
+            }
+        };
+    }
+
+    // ---- the rest of the environment
+
+    @Override
+    public long nanoTime() {
+        return firstNanos + threads.time.now();
+    }
+
+    @Override
+    public long wallMillis() {
+        return FIRST_WALL_MILLIS + clockErrorMillis + threads.time.now() / MILLI;
+    }
+
+    @Override
+    public RandomGenerator random() {
+        return random;
+    }
+
+    @Override
+    public RandomGenerator secureRandom() {
+        return random;
+    }
+
+    @Override
+    public ExecutorService newPool(String name, int size) {
+        // The node waits for the recovery while it holds a monitor.
+        return new SimulatedPool(this, name.endsWith("-recovery") ? SimulatedPool.CALLER_RUNS : size);
+    }
+
+    @Override
+    public ScheduledExecutorService newTimer(String name) {
+        return new SimulatedPool(this, 1);
+    }
+
+    @Override
+    public void startThread(String name, Runnable task) {
+        soon(task);
+    }
+
+    @Override
+    public NodeChannel newChannel(ChannelConfig config, ChannelListener listener) {
+        SimulatedChannel channel = new SimulatedChannel(network, this, config, listener);
+        channels.add(channel);
+        return channel;
+    }
+
+    @Override
+    public NodeLog openLog(NodeLogOptions options) {
+        log = NodeLog.open(options.withStepping()
+                .withSalts(random::nextLong)
+                .withBootId(() -> host)
+                .withPreallocateBytes(4096));
+        return log;
+    }
+
+    @Override
+    public void start(EventLoop loop) {
+        // The loop's poller takes the steps.
+    }
+
+    @Override
+    public Path temporaryDirectory() {
+        return temporary;
+    }
+
+    @Override
+    public String hostName() {
+        return host;
+    }
+
+    @Override
+    public double processorUse() {
+        return 0;
+    }
+
+    @Override
+    public MemoryGuard newMemoryGuard(String node, StorageKind engine, @Nullable Long limitBytes) {
+        return SimulatedMemory.ample(node);
+    }
+}

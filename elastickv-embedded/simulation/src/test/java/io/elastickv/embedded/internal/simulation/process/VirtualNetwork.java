@@ -1,0 +1,45 @@
+package io.elastickv.embedded.internal.simulation.process;
+
+import static io.elastickv.embedded.internal.simulation.VirtualTime.MICRO;
+import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
+
+import io.elastickv.embedded.internal.transport.PeerAddress;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+
+/** Connects the channels of simulated processes, and can separate their hosts. */
+public final class VirtualNetwork {
+    final VirtualThreads threads;
+    final Map<PeerAddress, SimulatedChannel> listening = new LinkedHashMap<>();
+
+    private final SplittableRandom random;
+    private final Map<String, Integer> sides = new HashMap<>();
+    private int partitions;
+
+    public VirtualNetwork(VirtualThreads threads, SplittableRandom random) {
+        this.threads = threads;
+        this.random = random;
+    }
+
+    /** Cuts these hosts off from all other hosts. */
+    public void isolate(Collection<String> hosts) {
+        partitions++;
+        hosts.forEach(host -> sides.put(host, partitions));
+    }
+
+    public void heal() {
+        sides.clear();
+    }
+
+    boolean connects(PeerAddress from, PeerAddress to) {
+        return Objects.equals(sides.get(from.host()), sides.get(to.host()));
+    }
+
+    long delayNanos() {
+        return 50 * MICRO + random.nextLong(random.nextInt(100) == 0 ? 40 * MILLI : MILLI);
+    }
+}

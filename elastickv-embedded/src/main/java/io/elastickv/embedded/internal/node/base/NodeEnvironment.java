@@ -1,0 +1,59 @@
+package io.elastickv.embedded.internal.node.base;
+
+import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.memory.MemoryGuard;
+import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.embedded.internal.raft.log.NodeLog;
+import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
+import io.elastickv.embedded.internal.transport.ChannelConfig;
+import io.elastickv.embedded.internal.transport.ChannelListener;
+import io.elastickv.embedded.internal.transport.ClusterChannel;
+import io.elastickv.embedded.internal.transport.NodeChannel;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Adds the network, the files and the machine's resources to the {@link Environment}. Files are reached through the
+ * file system of the data directory's path. Thread-safe.
+ */
+public class NodeEnvironment extends Environment {
+    public static final NodeEnvironment REAL = new NodeEnvironment();
+
+    protected NodeEnvironment() {}
+
+    /** Creates a network endpoint that is not started yet. */
+    public NodeChannel newChannel(ChannelConfig config, ChannelListener listener) {
+        return new ClusterChannel(config, listener);
+    }
+
+    /** Opens a write-ahead log, and starts its threads. */
+    public NodeLog openLog(NodeLogOptions options) {
+        return NodeLog.open(options);
+    }
+
+    /** Starts to run an event loop. */
+    public void start(EventLoop loop) {
+        loop.start();
+    }
+
+    /** Returns the parent of temporary data directories. */
+    public Path temporaryDirectory() {
+        return Path.of(System.getProperty("java.io.tmpdir"));
+    }
+
+    /** Returns the machine's name, or an empty string if the name is unknown. */
+    public String hostName() {
+        return System.getenv().getOrDefault("HOSTNAME", "");
+    }
+
+    /** Returns the fraction of the processors that is in use. */
+    public double processorUse() {
+        return Processors.inUse();
+    }
+
+    /** See {@link MemoryGuard#of}. */
+    public MemoryGuard newMemoryGuard(String node, StorageKind engine, @Nullable Long limitBytes) {
+        return MemoryGuard.of(node, engine, limitBytes);
+    }
+}
