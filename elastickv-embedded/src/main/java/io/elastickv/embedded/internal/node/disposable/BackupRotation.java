@@ -2,14 +2,13 @@ package io.elastickv.embedded.internal.node.disposable;
 
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Backup;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.Export;
-import io.elastickv.embedded.internal.node.disposable.LocalNode.Standing;
+import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
-import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
@@ -20,8 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes backups to the meeting place, and deletes the streams that are no longer needed. The record names a stream
- * before the stream is written, so a stream that the record does not name can always be deleted. Thread-safe.
+ * Writes and loads the backups in the meeting place, and deletes the streams that are no longer needed. The record
+ * names a stream before the stream is written, so a stream that the record does not name can always be deleted.
+ * Thread-safe.
  */
 final class BackupRotation {
 
@@ -32,7 +32,7 @@ final class BackupRotation {
     /** The longest wait before the first backup of a cluster, and before another attempt after a failure. */
     private static final Duration SOON = Duration.ofMinutes(1);
 
-    private final Surroundings around;
+    private final LifecycleContext context;
     private final RecordStore records;
     private final long soonNanos;
     private volatile boolean writing;
@@ -42,44 +42,36 @@ final class BackupRotation {
 
     private volatile long notBeforeNanos;
 
-    BackupRotation(Surroundings around, RecordStore records) {
-        this.around = around;
+    BackupRotation(LifecycleContext context, RecordStore records) {
+        this.context = context;
         this.records = records;
         this.soonNanos =
-                Math.min(SOON.toNanos(), around.settings().backupInterval().toNanos());
-        this.notBeforeNanos = around.nanos();
-    }
-
-    /** Describes the data that remains if the cluster continues from these backups. */
-    static String remainingCopy(List<Backup> backups) {
-        return backups.isEmpty()
-                ? "There is no backup, so the cluster can only continue without data"
-                : "The best remaining copy is the backup of "
-                        + Instant.ofEpochMilli(backups.get(backups.size() - 1).takenMillis())
-                        + ", which lacks all later writes";
+                Math.min(SOON.toNanos(), context.settings().backupInterval().toNanos());
+        this.notBeforeNanos = context.nanos();
     }
 
     /** Starts a scheduled backup if one is due and this node leads the catalog. Does not block. */
-    void step(ClusterRecord record, Standing standing, long servingNanos) {
+    void step(ClusterRecord record, NodeView view, long servingNanos) {
         if (writing
-                || !standing.leadsCatalog()
-                || !standing.hasMajorities()
-                || standing.draining().contains(around.name())
+                || !view.leadsCatalog()
+                || !view.hasMajorities()
+                || view.draining().contains(context.name())
                 || !isDue(record, servingNanos)) {
             return;
         }
         owed |= record.isBackupDue();
         writing = true;
-        around.jobs().execute(() -> {
+        context.jobs().execute(() -> {
             try {
-                writeScheduled(standing.cluster());
+                writeScheduled(view.cluster());
                 owed = false;
             } catch (IOException | RuntimeException | Error e) {
-                if (!around.node().hasEnded()) {
-                    LOG.warn("node {} could not write a backup, and tries again soon: {}", around.name(), e.toString());
+                if (!context.node().hasEnded()) {
+                    LOG.warn(
+                            "node {} could not write a backup, and tries again soon: {}", context.name(), e.toString());
                 }
             } finally {
-                notBeforeNanos = around.nanos() + soonNanos;
+                notBeforeNanos = context.nanos() + soonNanos;
                 writing = false;
             }
         });
@@ -89,7 +81,7 @@ final class BackupRotation {
         if (record.isBackupDue() && !record.isSealed()) {
             return true;
         }
-        if (around.nanos() - notBeforeNanos < 0) {
+        if (context.nanos() - notBeforeNanos < 0) {
             return false;
         }
         if (owed || record.backups.isEmpty()) {
@@ -97,29 +89,29 @@ final class BackupRotation {
         }
         long takenMillis = record.backups.get(record.backups.size() - 1).takenMillis();
         // A backup from the future stems from a wrong clock, and must not postpone the next backup indefinitely.
-        return Math.abs(around.wallMillis().getAsLong() - takenMillis)
-                >= around.settings().backupInterval().toMillis();
+        return Math.abs(context.wallMillis().getAsLong() - takenMillis)
+                >= context.settings().backupInterval().toMillis();
     }
 
     private void writeScheduled(String cluster) throws IOException {
-        long beganNanos = around.nanos();
+        long beganNanos = context.nanos();
         String name = reserve(cluster, false);
         deleteUnused();
-        try (Export export = around.node().export(EXPORT_TIMEOUT)) {
+        try (Export export = context.node().export(EXPORT_TIMEOUT)) {
             upload(name, export);
-            warnIfSlow(Duration.ofNanos(around.nanos() - beganNanos), export.length());
+            warnIfSlow(Duration.ofNanos(context.nanos() - beganNanos), export.length());
             commit(cluster, new Backup(name, export.takenMillis()), record -> {});
         }
         deleteUnused();
     }
 
     private void warnIfSlow(Duration taken, long bytes) {
-        Duration limit = around.settings().handOverTimeout();
-        if (around.settings().disposable() && taken.multipliedBy(2).compareTo(limit) > 0) {
+        Duration limit = context.settings().handOverTimeout();
+        if (context.settings().disposable() && taken.multipliedBy(2).compareTo(limit) > 0) {
             LOG.warn(
                     "node {}: writing the backup of {} MB took {} s, and a stop of all instances has only {} s for the"
                             + " final backup. Raise handOverTimeout and the platform's grace period",
-                    around.name(),
+                    context.name(),
                     bytes / 1_000_000,
                     taken.toSeconds(),
                     limit.toSeconds());
@@ -133,7 +125,7 @@ final class BackupRotation {
      */
     void writeFinal(String cluster, Collection<String> sealed, Duration timeout) throws IOException {
         String name = reserve(cluster, true);
-        try (Export export = around.node().export(timeout)) {
+        try (Export export = context.node().export(timeout)) {
             upload(name, export);
             commit(cluster, new Backup(name, export.takenMillis()), record -> {
                 record.stop(true);
@@ -141,7 +133,7 @@ final class BackupRotation {
             });
             LOG.info(
                     "node {} has written the final backup of {} bytes, from which the next instance continues",
-                    around.name(),
+                    context.name(),
                     export.length());
         }
     }
@@ -150,7 +142,7 @@ final class BackupRotation {
     private String reserve(String cluster, boolean isFinal) throws IOException {
         AtomicReference<String> name = new AtomicReference<>();
         ClusterRecord reserved = records.update(record -> {
-            String next = PREFIX + (record.revision + 1) + "-" + around.id().substring(0, 8)
+            String next = PREFIX + (record.revision + 1) + "-" + context.id().substring(0, 8)
                     + (isFinal ? ClusterRecord.FINAL_SUFFIX : "");
             name.set(next);
             if (record.isRunning(cluster) && (isFinal || !record.isSealed())) {
@@ -184,7 +176,7 @@ final class BackupRotation {
             if (record.isRunning(cluster) && record.upload.equals(backup.name())) {
                 record.upload = "";
                 record.backups.add(backup);
-                while (record.backups.size() > around.settings().retainedBackups()) {
+                while (record.backups.size() > context.settings().retainedBackups()) {
                     record.backups.remove(0);
                 }
                 also.accept(record);
@@ -206,6 +198,34 @@ final class BackupRotation {
             if (name.startsWith(PREFIX)) {
                 records.place().deleteStream(name);
             }
+        }
+    }
+
+    /** Loads the newest readable backup. Returns false if that would lose writes without an accepted loss. */
+    boolean loadNewest(ClusterRecord record) throws IOException {
+        for (int i = record.backups.size() - 1; i >= 0; i--) {
+            Backup backup = record.backups.get(i);
+            if (load(backup)) {
+                LOG.info(
+                        "node {} restores the backup of {}",
+                        context.name(),
+                        Instant.ofEpochMilli(backup.takenMillis()));
+                return true;
+            }
+            LOG.warn("node {}: the backup {} is missing or damaged", context.name(), backup.name());
+            if (record.complete) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private boolean load(Backup backup) throws IOException {
+        if (!records.place().streams().contains(backup.name())) {
+            return false;
+        }
+        try (InputStream data = records.place().readStream(backup.name())) {
+            return context.node().load(data);
         }
     }
 }

@@ -20,16 +20,16 @@ final class CallerShedding {
     private final NodeAccess node;
     private final Environment environment;
     private final RecordStore records;
-    private final MeetingLoop loop;
+    private final RecordPoller poller;
     private long untilNanos;
     private boolean active;
 
-    CallerShedding(NodeAccess node, RecordStore records, MeetingLoop loop) {
+    CallerShedding(NodeAccess node, RecordStore records, RecordPoller poller) {
         this.environment = node.context().config().environment();
         this.untilNanos = environment.nanoTime();
         this.node = node;
         this.records = records;
-        this.loop = loop;
+        this.poller = poller;
     }
 
     /** Must be called several times per second. */
@@ -40,7 +40,7 @@ final class CallerShedding {
         }
         boolean starved = now - untilNanos < 0;
         Set<Integer> missing = starved ? node.watch().missing().keySet() : Set.of();
-        boolean fenced = starved && loop.isFenced() && loop.startup().isOver();
+        boolean fenced = starved && poller.isFenced() && poller.startup().isOver();
         boolean sheds = fenced || !missing.isEmpty();
         if (sheds || active) {
             node.context().router().shedCallers(shard -> fenced || missing.contains(shard), REASON);

@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.node.directory.CheckedText;
 import io.elastickv.embedded.internal.raft.PairVerdicts;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -311,5 +312,14 @@ final class ClusterRecord {
             case "secret" -> secret = value;
             default -> throw new IllegalArgumentException("the field " + field + " is unknown");
         }
+    }
+
+    /** Describes the data that remains if the cluster continues from these backups. */
+    static String remainingCopy(List<Backup> backups) {
+        return backups.isEmpty()
+                ? "There is no backup, so the cluster can only continue without data"
+                : "The best remaining copy is the backup of "
+                        + Instant.ofEpochMilli(backups.get(backups.size() - 1).takenMillis())
+                        + ", which lacks all later writes";
     }
 }

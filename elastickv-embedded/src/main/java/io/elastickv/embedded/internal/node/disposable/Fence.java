@@ -4,19 +4,19 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Lets a node serve only shortly after a look at the record. A node that was paused while the cluster continued without
+ * Lets a node serve only shortly after a poll of the record. A node that was paused while the cluster continued without
  * it thus learns of that before it serves again. Thread-safe.
  *
- * <p>A healthy cluster must keep serving while the meeting place is down. A look therefore also counts if it has failed
+ * <p>A healthy cluster must keep serving while the meeting place is down. A poll therefore also counts if it has failed
  * for a while, provided that the node itself was running all that time.
  */
 final class Fence {
 
-    /** How long a look is valid. A roll call lasts longer. */
+    /** How long a poll is valid. A roll call lasts longer. */
     static final long VALID_NANOS = 10_000_000_000L;
 
     private static final long FAILING_NANOS = 3_000_000_000L;
-    private static final long BLIND_VALID_NANOS = 3_000_000_000L;
+    private static final long OFFLINE_VALID_NANOS = 3_000_000_000L;
 
     /** A longer gap between two ticks means that the process was paused. */
     private static final long PAUSE_NANOS = 2_000_000_000L;
@@ -25,7 +25,7 @@ final class Fence {
     private volatile long validUntilNanos;
 
     // Guarded by this.
-    private boolean looking;
+    private boolean polling;
     private long failingSinceNanos;
     private long tickNanos;
 
@@ -39,37 +39,37 @@ final class Fence {
         return nanos.getAsLong() - validUntilNanos < 0;
     }
 
-    /** Records that a look begins, and returns the time to pass to {@link #looked}. */
-    synchronized long looking() {
+    /** Records that a poll begins, and returns the time to pass to {@link #polled}. */
+    synchronized long polling() {
         long now = nanos.getAsLong();
-        if (!looking) {
-            looking = true;
+        if (!polling) {
+            polling = true;
             failingSinceNanos = now;
         }
         return now;
     }
 
-    /** Records that a look has found that this node may serve, and that the node has answered any roll call. */
-    synchronized void looked(long beganNanos) {
+    /** Records that a poll has found that this node may serve, and that the node has answered any roll call. */
+    synchronized void polled(long beganNanos) {
         long until = beganNanos + VALID_NANOS;
-        // A look that succeeds too late to count is as good as a failed look.
-        looking &= nanos.getAsLong() - beganNanos >= FAILING_NANOS;
+        // A poll that succeeds too late to count is as good as a failed poll.
+        polling &= nanos.getAsLong() - beganNanos >= FAILING_NANOS;
         extend(until);
     }
 
     /**
      * Must be called several times per second, on a thread that never waits for the meeting place.
      *
-     * @param mayServeBlind returns whether the node may serve although it cannot read the record
+     * @param mayServeWithoutRecord returns whether the node may serve although it cannot read the record
      */
-    synchronized void tick(BooleanSupplier mayServeBlind) {
+    synchronized void tick(BooleanSupplier mayServeWithoutRecord) {
         long now = nanos.getAsLong();
         if (now - tickNanos > PAUSE_NANOS) {
             failingSinceNanos = now;
         }
         tickNanos = now;
-        if (looking && now - failingSinceNanos >= FAILING_NANOS && mayServeBlind.getAsBoolean()) {
-            extend(now + BLIND_VALID_NANOS);
+        if (polling && now - failingSinceNanos >= FAILING_NANOS && mayServeWithoutRecord.getAsBoolean()) {
+            extend(now + OFFLINE_VALID_NANOS);
         }
     }
 

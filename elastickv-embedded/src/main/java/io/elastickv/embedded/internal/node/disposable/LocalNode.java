@@ -37,7 +37,7 @@ interface LocalNode {
      * @param connected the names of all reachable nodes
      * @param hasMajorities whether the node reaches a leader or a majority of every group
      */
-    record Standing(
+    record NodeView(
             String cluster,
             boolean held,
             Map<String, String> members,
@@ -87,7 +87,7 @@ interface LocalNode {
 
     Instance self();
 
-    Standing standing();
+    NodeView view();
 
     /** Keeps connections to these instances, in addition to those to the members. */
     void contact(Collection<Instance> instances);

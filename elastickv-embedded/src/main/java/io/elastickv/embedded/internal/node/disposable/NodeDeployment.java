@@ -41,9 +41,9 @@ public final class NodeDeployment {
     private final NodeConfig.Deployment settings;
     private final RunningNode node;
     private final ExecutorService jobs;
-    private final @Nullable MeetingLoop loop;
+    private final @Nullable RecordPoller poller;
     private final @Nullable CallerShedding shedding;
-    private final HandOver handOver;
+    private final LifecycleDriver driver;
     private final NewcomerReadiness readiness;
     private final OncePerInterval sizeWarnings = new OncePerInterval(Duration.ofHours(1));
     private final long startMillis;
@@ -60,7 +60,8 @@ public final class NodeDeployment {
         this.jobs = config.environment().newPool("elastickv-" + config.name() + "-meeting", Environment.UNBOUNDED);
         this.readiness = new NewcomerReadiness(access);
         this.startMillis = config.wallMillis().getAsLong();
-        Surroundings around = new Surroundings(node, settings, config.environment(), config.wallMillis(), jobs);
+        LifecycleContext context =
+                new LifecycleContext(node, settings, config.environment(), config.wallMillis(), jobs);
         MeetingPlace place = settings.meetingPlace();
         NodeConfig.Contacts contacts = config.network().contacts();
         RecordStore records = place == null
@@ -71,22 +72,23 @@ public final class NodeDeployment {
                         config.environment(),
                         config.wallMillis(),
                         config.environment().randomHex(16));
-        this.loop = records == null
+        this.driver = new LifecycleDriver(
+                context,
+                config.name(),
+                records,
+                contacts.discovery() != null || !contacts.listed().isEmpty());
+        this.poller = records == null
                 ? null
-                : new MeetingLoop(
-                        around,
-                        records,
-                        NodeDirectory.hasCluster(directory()),
-                        contacts.discovery() != null || !contacts.listed().isEmpty());
-        this.shedding = records == null || loop == null ? null : new CallerShedding(access, records, loop);
+                : new RecordPoller(context, records, driver, NodeDirectory.hasCluster(directory()));
+        this.shedding = records == null || poller == null ? null : new CallerShedding(access, records, poller);
         access.placement().checkJoinsWith(new JoinCheck(access.context(), records));
-        this.handOver = loop == null ? new HandOver(around, null) : loop.handOver();
+
         if (settings.disposable()) {
             access.gossip().attributes().put(Peers.DISPOSABLE, Long.toString(config.disposableGraceMillis()));
         }
-        if (settings.disposable() && loop != null) {
-            access.context().router().gate().openWhile(loop::mayServe);
-            access.context().router().gate().delayCallsWith(loop.startup()::await);
+        if (settings.disposable() && poller != null) {
+            access.context().router().gate().openWhile(poller::mayServe);
+            access.context().router().gate().delayCallsWith(poller.startup()::await);
         }
     }
 
@@ -105,10 +107,10 @@ public final class NodeDeployment {
     /** Starts the protocol. The node's network must be up. */
     public void begin() {
         NodeThreads threads = access.context().threads();
-        if (loop != null) {
-            loop.start();
+        if (poller != null) {
+            poller.start();
         }
-        if (settings.disposable() && loop != null) {
+        if (settings.disposable() && poller != null) {
             threads.everyEvenIfBlocked(TICK_MILLIS, false, this::tick);
         }
         if (settings.disposable()) {
@@ -118,7 +120,7 @@ public final class NodeDeployment {
     }
 
     private void tick() {
-        MeetingLoop meeting = Objects.requireNonNull(loop);
+        RecordPoller meeting = Objects.requireNonNull(poller);
         meeting.tick();
         Objects.requireNonNull(shedding).tick();
         if (meeting.startup().isOver()) {
@@ -128,7 +130,7 @@ public final class NodeDeployment {
 
     /** Returns whether the node needs its meeting place in order to continue after a loss, but does not reach it. */
     public boolean lacksMeetingPlace() {
-        return settings.disposable() && loop != null && !loop.reachesMeetingPlace();
+        return settings.disposable() && poller != null && !poller.reachesMeetingPlace();
     }
 
     private void sweepDirectories() {
@@ -161,7 +163,7 @@ public final class NodeDeployment {
     /** Describes why a node that meets its cluster in the meeting place has not entered it yet. */
     public String problem() {
         String joining = access.membership().layout() == null ? access.entry().joinProblem() : null;
-        return loop == null ? "" : loop.problem() + (joining == null ? "" : "; " + joining);
+        return poller == null ? "" : driver.ask(LifecycleCore::problem) + (joining == null ? "" : "; " + joining);
     }
 
     /** Returns why a disposable node is not ready, or null if nothing that concerns this class is missing. */
@@ -173,11 +175,11 @@ public final class NodeDeployment {
         if (outage != null) {
             return outage;
         }
-        if (loop != null
+        if (poller != null
                 && (access.context().router().isHeld() || access.membership().layout() == null)) {
             return problem();
         }
-        if (loop != null && !loop.mayServe()) {
+        if (poller != null && !poller.mayServe()) {
             return "the node must reach its meeting place before it serves";
         }
         return readiness.problem();
@@ -185,10 +187,10 @@ public final class NodeDeployment {
 
     /** See {@link io.elastickv.api.NodeStatistics#backupAge}. */
     public Optional<Duration> backupAge() {
-        if (loop == null) {
+        if (poller == null) {
             return Optional.empty();
         }
-        ClusterRecord record = loop.last();
+        ClusterRecord record = poller.last();
         long takenMillis = record == null || record.backups.isEmpty()
                 ? startMillis
                 : record.backups.get(record.backups.size() - 1).takenMillis();
@@ -197,12 +199,12 @@ public final class NodeDeployment {
 
     /** See {@link io.elastickv.api.NodeStatistics#acceptedLosses}. */
     public long acceptedLosses() {
-        ClusterRecord record = loop == null ? null : loop.last();
+        ClusterRecord record = poller == null ? null : poller.last();
         return record == null ? 0 : record.losses;
     }
 
     Answer acceptLoss() {
-        if (loop == null || !settings.disposable()) {
+        if (poller == null || !settings.disposable()) {
             return NO_MEETING_PLACE;
         }
         String outage = access.watch().outage();
@@ -211,7 +213,7 @@ public final class NodeDeployment {
                     + " that has logged the loss, which takes up to 20 s after its start");
         }
         try {
-            loop.acceptLoss();
+            poller.acceptLoss();
             return Answer.done(access.watch().loss());
         } catch (IOException e) {
             return Answer.later("the meeting place is unavailable: " + e.getMessage());
@@ -220,27 +222,27 @@ public final class NodeDeployment {
 
     /** Hands the data of a disposable node over, and blocks until that is done or has timed out. */
     public void handOver() {
-        if (loop != null) {
-            loop.closing();
-        }
+        driver.report(LifecycleCore::onCloseRequested);
         if (settings.disposable()) {
             access.placement().stopRejoining();
             access.entry().stop();
             node.closing();
             dataIsNeeded = node.hasEnded() ? NodeDirectory.hasCluster(directory()) : !isSaved();
         }
-        if (loop != null) {
-            await(loop.stop(dataIsNeeded), dataIsNeeded ? 0 : UNLIST_NANOS);
+        driver.report(life -> life.onEnded(dataIsNeeded));
+        if (poller != null) {
+            await(poller.ended(), dataIsNeeded ? 0 : UNLIST_NANOS);
         }
     }
 
     private boolean isSaved() {
-        if (!node.standing().isInCluster()) {
+        if (!node.view().isInCluster()) {
             // A founder whose claim to the record may just have taken effect holds only what the backup holds.
             return true;
         }
         long beganNanos = config.environment().nanoTime();
-        boolean saved = await(handOver.start(), settings.handOverTimeout().toNanos());
+        driver.report(LifecycleCore::onHandOverRequested);
+        boolean saved = await(driver.handedOver(), settings.handOverTimeout().toNanos());
         long millis = TimeUnit.NANOSECONDS.toMillis(config.environment().nanoTime() - beganNanos);
         if (saved) {
             LOG.info("node {} has handed its data over in {} ms", config.name(), millis);
@@ -250,7 +252,7 @@ public final class NodeDeployment {
                             + " a crash, and the node's data stays in {}",
                     config.name(),
                     millis,
-                    handOver.problem(),
+                    driver.ask(LifecycleCore::problem),
                     directory());
         }
         return saved;

@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.node.disposable;
 
-import io.elastickv.embedded.internal.node.disposable.LocalNode.Standing;
+import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
 import io.elastickv.embedded.internal.node.replica.ShardMembers;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.PairVerdicts;
@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Lets the local voter of a two-voter group continue without its partner, if the voter wins the verdict in the meeting
- * place (ADR 0082). A false suspicion is safe. Used only by the thread of the {@link MeetingLoop}.
+ * place (ADR 0082). A false suspicion is safe. Used only by the polling thread.
  */
 final class PairArbiter {
 
@@ -27,14 +27,14 @@ final class PairArbiter {
 
     private static final long STUCK_NANOS = 5_000_000_000L;
 
-    private final Surroundings around;
+    private final LifecycleContext context;
     private final RecordStore records;
     private final Durations<String> absences = new Durations<>();
     private final Durations<Map.Entry<Integer, Pair>> changes = new Durations<>();
     private boolean busy;
 
-    PairArbiter(Surroundings around, RecordStore records) {
-        this.around = around;
+    PairArbiter(LifecycleContext context, RecordStore records) {
+        this.context = context;
         this.records = records;
     }
 
@@ -43,16 +43,15 @@ final class PairArbiter {
         return busy;
     }
 
-    void step(ClusterRecord seen, Standing standing) throws IOException {
-        Map<Integer, Pair> pairs = new TreeMap<>(around.node().pairs());
+    void step(ClusterRecord seen, NodeView view) throws IOException {
+        Map<Integer, Pair> pairs = new TreeMap<>(context.node().pairs());
         List<String> absent = pairs.values().stream()
                 .map(Pair::partner)
-                .filter(partner -> !isPresent(partner, standing))
+                .filter(partner -> !isPresent(partner, view))
                 .toList();
-        boolean isMinority =
-                2 * standing.members(true).size() < standing.members().size();
+        boolean isMinority = 2 * view.members(true).size() < view.members().size();
         Set<String> lost =
-                absences.lasting(absent, isMinority ? MINORITY_PATIENCE_NANOS : PATIENCE_NANOS, around.nanos());
+                absences.lasting(absent, isMinority ? MINORITY_PATIENCE_NANOS : PATIENCE_NANOS, context.nanos());
         // A partner that has committed its own removal may have deleted its replica before this voter learned of that.
         Set<Map.Entry<Integer, Pair>> stuck = changes.lasting(
                 pairs.entrySet().stream()
@@ -60,7 +59,7 @@ final class PairArbiter {
                         .map(pair -> Map.entry(pair.getKey(), pair.getValue()))
                         .toList(),
                 STUCK_NANOS,
-                around.nanos());
+                context.nanos());
         // The winner uses its verdict even if the partner is back, because the partner could never win this pair.
         pairs.entrySet()
                 .removeIf(pair -> !lost.contains(pair.getValue().partner())
@@ -71,24 +70,24 @@ final class PairArbiter {
             return;
         }
         ClusterRecord decided = records.update(record -> {
-            if (record.isRunning(standing.cluster()) && record.instances.containsKey(around.id())) {
+            if (record.isRunning(view.cluster()) && record.instances.containsKey(context.id())) {
                 claim(record, pairs);
             }
         });
-        if (!decided.isRunning(standing.cluster())) {
+        if (!decided.isRunning(view.cluster())) {
             return;
         }
         pairs.entrySet().removeIf(pair -> !decided.verdicts.holds(pair.getKey(), pair.getValue()));
         if (pairs.entrySet().stream().anyMatch(pair -> !seen.verdicts.holds(pair.getKey(), pair.getValue()))) {
             LOG.info(
                     "node {} continues without {}, as decided in the meeting place. No write is lost",
-                    around.name(),
+                    context.name(),
                     pairs.values().stream()
                             .map(pair -> MemberId.node(pair.partner()))
                             .distinct()
                             .toList());
         }
-        pairs.forEach(around.node()::outlive);
+        pairs.forEach(context.node()::outlive);
     }
 
     /** Claims all verdicts or none, so that the two sides of a partition do not each win some of the groups. */
@@ -116,7 +115,7 @@ final class PairArbiter {
                 .toList();
         return verdicts.byGroup().entrySet().stream()
                 .anyMatch(won -> partners.contains(MemberId.node(won.getValue().self()))
-                        && around.node().isStillLoserOf(won.getKey().intValue(), won.getValue()));
+                        && context.node().isStillLoserOf(won.getKey().intValue(), won.getValue()));
     }
 
     private static boolean followsRule(String member, ClusterRecord record) {
@@ -126,8 +125,8 @@ final class PairArbiter {
                         && ShardMembers.isIn(member, one.id()));
     }
 
-    private static boolean isPresent(String member, Standing standing) {
-        LocalNode.Peer peer = standing.present().get(MemberId.node(member));
+    private static boolean isPresent(String member, NodeView view) {
+        LocalNode.Peer peer = view.present().get(MemberId.node(member));
         return peer != null && ShardMembers.isIn(member, peer.id());
     }
 }

@@ -3,7 +3,7 @@ package io.elastickv.embedded.internal.node.disposable;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Backup;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.State;
-import io.elastickv.embedded.internal.node.disposable.LocalNode.Standing;
+import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.PairVerdicts;
 import java.io.IOException;
@@ -31,31 +31,31 @@ final class RecordRepair implements RecordStore.Inspection {
     /** Within this time, too few clusters can be founded to push a cluster out of the list of former clusters. */
     private static final long RECENT_NANOS = 60_000_000_000L;
 
-    private final Surroundings around;
+    private final LifecycleContext context;
     private final RecordStore records;
     private final OncePerInterval warnings = new OncePerInterval(Duration.ofSeconds(10));
     private volatile long intactNanos;
     private volatile @Nullable Long doubtsSinceNanos;
 
-    RecordRepair(Surroundings around, RecordStore records) {
-        this.around = around;
+    RecordRepair(LifecycleContext context, RecordStore records) {
+        this.context = context;
         this.records = records;
     }
 
     @Override
     public void inspect(ClusterRecord known, ClusterRecord found) throws IOException {
         if (known.state != State.RUNNING || !hasGoneBack(known, found)) {
-            intactNanos = around.nanos();
+            intactNanos = context.nanos();
             doubtsSinceNanos = null;
             return;
         }
-        Standing standing = around.node().standing();
-        if (standing.cluster().isEmpty()) {
+        NodeView view = context.node().view();
+        if (view.cluster().isEmpty()) {
             doubt();
-        } else if (standing.isInCluster()
-                && known.isRunning(standing.cluster())
-                && known.instances.containsKey(around.id())
-                && !around.node().hasEnded()) {
+        } else if (view.isInCluster()
+                && known.isRunning(view.cluster())
+                && known.instances.containsKey(context.id())
+                && !context.node().hasEnded()) {
             repair(known, found);
         }
     }
@@ -65,7 +65,7 @@ final class RecordRepair implements RecordStore.Inspection {
         if (!runs && !found.former.contains(known.cluster)) {
             return found.revision < known.revision
                     || !found.isFormerFull()
-                    || around.nanos() - intactNanos < RECENT_NANOS;
+                    || context.nanos() - intactNanos < RECENT_NANOS;
         }
         if (!runs && found.revision > known.revision) {
             // The cluster has ended, perhaps because an older cluster has repaired the record.
@@ -80,9 +80,9 @@ final class RecordRepair implements RecordStore.Inspection {
     }
 
     private void doubt() throws IOException {
-        long sinceNanos = Objects.requireNonNullElse(doubtsSinceNanos, around.nanos());
+        long sinceNanos = Objects.requireNonNullElse(doubtsSinceNanos, context.nanos());
         doubtsSinceNanos = sinceNanos;
-        if (around.nanos() - sinceNanos < DOUBT_NANOS) {
+        if (context.nanos() - sinceNanos < DOUBT_NANOS) {
             throw new IOException("the cluster's record has gone back, and the members have not repaired it yet");
         }
     }
@@ -107,11 +107,11 @@ final class RecordRepair implements RecordStore.Inspection {
                     + " have continued on their own. Their writes since then are missing");
             found.upload = upload;
         }
-        if (warnings.tryAcquire(around.nanos())) {
+        if (warnings.tryAcquire(context.nanos())) {
             LOG.warn(
                     "node {}: the meeting place has gone back to an older state, or was emptied or replaced."
                             + " The running cluster keeps its data, and writes its record and a new backup",
-                    around.name());
+                    context.name());
         }
     }
 

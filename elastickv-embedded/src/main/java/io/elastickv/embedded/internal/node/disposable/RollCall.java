@@ -1,17 +1,18 @@
 package io.elastickv.embedded.internal.node.disposable;
 
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
-import io.elastickv.embedded.internal.node.disposable.LocalNode.Standing;
-import java.io.IOException;
+import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
  * Finds out which instances are gone. A node in trouble opens a roll call in the record, and every instance that reads
  * the record answers there. An instance that has not answered after {@link #DURATION_NANOS} has not read the record
- * since the roll call was opened, so its {@link Fence} has closed. Used only by the thread of the {@link MeetingLoop}.
+ * since the roll call was opened, so its {@link Fence} has closed. Used only by the polling thread.
  *
  * <p>An application that needs the cluster in order to start may crash before a roll call has ended. A young node
  * therefore notes in the record how long the roll call has lasted, and the next process continues from there.
@@ -31,10 +32,9 @@ final class RollCall {
 
     private static final long YOUNG_NANOS = 30_000_000_000L;
 
-    /** The most that the time between two looks counts. The others cannot answer while the meeting place is down. */
+    /** The most that the time between two polls counts. The others cannot answer while the meeting place is down. */
     private static final long MAX_STEP_NANOS = 3_000_000_000L;
 
-    private final Surroundings around;
     private final long startNanos;
     private final Durations<Boolean> trouble = new Durations<>();
 
@@ -42,25 +42,23 @@ final class RollCall {
     private final Set<String> reached = new HashSet<>();
 
     private long number;
-    private long lookedNanos;
+    private long polledNanos;
 
     /** For how long this node or its predecessors have watched the roll call. */
     private long watchedNanos;
 
     private long ownWatchNanos;
 
-    RollCall(Surroundings around) {
-        this.around = around;
-        this.startNanos = around.nanos();
+    RollCall(long startNanos) {
+        this.startNanos = startNanos;
     }
 
-    /** Opens, repeats or closes the roll call as necessary. */
-    void maintain(RecordStore records, ClusterRecord seen, Standing standing, boolean inTrouble) throws IOException {
-        long now = around.nanos();
-        long stepNanos = Math.min(now - lookedNanos, MAX_STEP_NANOS);
+    /** Returns the change of the record that opens, repeats or closes the roll call, if one is necessary. */
+    Optional<Consumer<ClusterRecord>> maintain(ClusterRecord seen, NodeView view, boolean inTrouble, long now) {
+        long stepNanos = Math.min(now - polledNanos, MAX_STEP_NANOS);
         watchedNanos += stepNanos;
         ownWatchNanos += stepNanos;
-        lookedNanos = now;
+        polledNanos = now;
         if (seen.rollCall != number) {
             number = seen.rollCall;
             watchedNanos = 0;
@@ -68,15 +66,15 @@ final class RollCall {
             reached.clear();
         }
         watchedNanos = Math.max(watchedNanos, TimeUnit.SECONDS.toNanos(seen.watchedSeconds));
-        reached.addAll(standing.connected());
+        reached.addAll(view.connected());
         boolean young = now - startNanos < YOUNG_NANOS;
-        long patienceNanos = young && standing.connected().isEmpty() ? SHORT_PATIENCE_NANOS : PATIENCE_NANOS;
+        long patienceNanos = young && view.connected().isEmpty() ? SHORT_PATIENCE_NANOS : PATIENCE_NANOS;
         boolean calls = trouble.lasting(Set.of(inTrouble), patienceNanos, now).contains(true);
         // An instance may crash after it has answered, so a roll call is repeated for as long as the trouble lasts.
         boolean opens = calls && (number == 0 || watchedNanos >= 2 * DURATION_NANOS);
         boolean closes = !inTrouble && number != 0 && watchedNanos >= 3 * DURATION_NANOS;
         if (opens || closes) {
-            records.update(record -> {
+            return Optional.of(record -> {
                 if (record.rollCall == number && opens) {
                     record.openRollCall();
                 } else if (record.rollCall == number) {
@@ -85,20 +83,22 @@ final class RollCall {
             });
         } else if (number != 0 && unanswered(seen, true).stream().anyMatch(Instance::member)) {
             // A member runs without its meeting place. The next process must take its full time to find that member.
-            noteProgress(records, seen, 0);
+            return noteProgress(seen, 0);
         } else if (number != 0 && young && inTrouble) {
-            noteProgress(records, seen, TimeUnit.NANOSECONDS.toSeconds(watchedNanos));
+            return noteProgress(seen, TimeUnit.NANOSECONDS.toSeconds(watchedNanos));
         }
+        return Optional.empty();
     }
 
-    private void noteProgress(RecordStore records, ClusterRecord seen, long seconds) throws IOException {
+    private Optional<Consumer<ClusterRecord>> noteProgress(ClusterRecord seen, long seconds) {
         if (seconds != seen.watchedSeconds) {
-            records.update(record -> {
+            return Optional.of(record -> {
                 if (record.rollCall == number && record.watchedSeconds == seen.watchedSeconds) {
                     record.watchedSeconds = seconds;
                 }
             });
         }
+        return Optional.empty();
     }
 
     /** Returns whether the record's roll call has lasted long enough. */

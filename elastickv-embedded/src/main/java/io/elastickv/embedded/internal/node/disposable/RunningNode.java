@@ -92,7 +92,7 @@ final class RunningNode implements LocalNode {
     }
 
     @Override
-    public Standing standing() {
+    public NodeView view() {
         ClusterLayout layout = node.membership().layout();
         Map<String, String> members = new TreeMap<>();
         Map<String, Peer> present = new TreeMap<>();
@@ -109,7 +109,7 @@ final class RunningNode implements LocalNode {
             }
         }
         ShardHost catalog = context.hosts().get(Catalog.GROUP);
-        return new Standing(
+        return new NodeView(
                 layout == null ? "" : layout.clusterIdText(),
                 context.router().isHeld(),
                 members,

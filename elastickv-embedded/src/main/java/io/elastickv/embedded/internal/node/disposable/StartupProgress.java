@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.node.disposable;
 
-import io.elastickv.embedded.internal.node.disposable.LocalNode.Standing;
+import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -17,38 +17,38 @@ final class StartupProgress {
 
     private static final long MAX_NANOS = 600_000_000_000L;
 
-    private final Surroundings around;
+    private final LifecycleContext context;
     private final BooleanSupplier mayServe;
     private final long startNanos;
     private volatile long foundingNanos;
-    private volatile long lookedNanos;
+    private volatile long polledNanos;
     private volatile boolean blocked;
     private volatile boolean over;
 
-    StartupProgress(Surroundings around, BooleanSupplier mayServe) {
-        this.around = around;
+    StartupProgress(LifecycleContext context, BooleanSupplier mayServe) {
+        this.context = context;
         this.mayServe = mayServe;
-        this.startNanos = around.nanos();
+        this.startNanos = context.nanos();
         this.foundingNanos = startNanos;
-        this.lookedNanos = startNanos;
+        this.polledNanos = startNanos;
     }
 
-    /** Records a look at the record, and whether the node now needs an operator. */
-    void looked(ClusterRecord record, boolean needsOperator) {
-        lookedNanos = around.nanos();
+    /** Records a poll of the record, and whether the node now needs an operator. */
+    void polled(ClusterRecord record, boolean needsOperator) {
+        polledNanos = context.nanos();
         blocked = needsOperator;
         if (!record.founder.isEmpty()) {
-            foundingNanos = lookedNanos;
+            foundingNanos = polledNanos;
         }
     }
 
     /** Returns whether the startup is over, because the node has served or has ended. */
     boolean isOver() {
         if (!over) {
-            Standing standing = around.node().standing();
-            if ((standing.isInCluster() && standing.hasMajorities() && mayServe.getAsBoolean())
-                    || around.node().hasEnded()
-                    || around.nanos() - startNanos >= MAX_NANOS) {
+            NodeView view = context.node().view();
+            if ((view.isInCluster() && view.hasMajorities() && mayServe.getAsBoolean())
+                    || context.node().hasEnded()
+                    || context.nanos() - startNanos >= MAX_NANOS) {
                 over = true;
             }
         }
@@ -56,13 +56,13 @@ final class StartupProgress {
     }
 
     boolean isProgressing() {
-        long now = around.nanos();
-        return !isOver() && !blocked && now - lookedNanos < SILENCE_NANOS && now - foundingNanos < STEP_NANOS;
+        long now = context.nanos();
+        return !isOver() && !blocked && now - polledNanos < SILENCE_NANOS && now - foundingNanos < STEP_NANOS;
     }
 
     /** Blocks while the node makes progress, unless the thread is interrupted. */
     void await() {
-        while (isProgressing() && around.pause(20)) {
+        while (isProgressing() && context.pause(20)) {
             // The condition does the waiting.
         }
     }

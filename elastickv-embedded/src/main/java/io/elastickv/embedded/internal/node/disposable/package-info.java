@@ -1,7 +1,6 @@
 /**
  * Runs a node whose name and data directory end with its process, and keeps backups in the meeting place (ADR 0081).
- * Start reading at {@code MeetingLoop}. The protocol reaches the node only through {@code LocalNode}, so that a
- * simulation can replace the node.
+ * Start reading at {@code LifecycleCore}. The protocol reaches the node only through {@code LocalNode}.
  */
 @NullMarked
 package io.elastickv.embedded.internal.node.disposable;

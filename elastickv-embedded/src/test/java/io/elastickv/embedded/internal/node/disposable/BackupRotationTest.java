@@ -42,7 +42,7 @@ class BackupRotationTest {
                 LocalNode.class,
                 (proxy, method, arguments) -> method.getName().equals("self") ? SELF : new Zeros(1, 100));
         BackupRotation rotation = new BackupRotation(
-                new Surroundings(node, NodeConfig.Deployment.DEFAULT, Environment.SYSTEM, () -> 0, null), records);
+                new LifecycleContext(node, NodeConfig.Deployment.DEFAULT, Environment.SYSTEM, () -> 0, null), records);
 
         assertThatThrownBy(() -> rotation.writeFinal("cluster", List.of(SELF.id()), Duration.ofMinutes(1)))
                 .hasMessageContaining("differs from what was written");

@@ -13,17 +13,17 @@ class FenceTest {
     private final Fence fence = new Fence(() -> nanos);
 
     @Test
-    void staysClosedBeforeTheFirstLook() {
+    void staysClosedBeforeTheFirstPoll() {
         assertThat(fence.isOpen()).isFalse();
         run(20_000, true);
         assertThat(fence.isOpen()).isFalse();
     }
 
     @Test
-    void aLookIsValidForTenSecondsFromItsBeginning() {
-        long began = fence.looking();
+    void aPollIsValidForTenSecondsFromItsBeginning() {
+        long began = fence.polling();
         run(1_000, true);
-        fence.looked(began);
+        fence.polled(began);
 
         run(8_750, true);
         assertThat(fence.isOpen()).isTrue();
@@ -32,12 +32,12 @@ class FenceTest {
     }
 
     @Test
-    void staysOpenWithoutAGapWhileLooksFail() {
-        fence.looked(fence.looking());
+    void staysOpenWithoutAGapWhilePollsFail() {
+        fence.polled(fence.polling());
         run(2_000, true);
 
         for (int i = 0; i < 240; i++) {
-            fence.looking();
+            fence.polling();
             run(250, true);
             assertThat(fence.isOpen()).isTrue();
         }
@@ -46,9 +46,9 @@ class FenceTest {
     @Test
     void staysOpenWhileLooksSucceedTooLate() {
         for (int i = 0; i < 3; i++) {
-            long began = fence.looking();
+            long began = fence.polling();
             run(12_000, true);
-            fence.looked(began);
+            fence.polled(began);
             run(250, true);
             assertThat(fence.isOpen()).isTrue();
         }
@@ -56,7 +56,7 @@ class FenceTest {
 
     @Test
     void closesThreeSecondsAfterTheNodeMayNoLongerServeBlind() {
-        fence.looking();
+        fence.polling();
         run(20_000, true);
 
         run(2_750, false);
@@ -67,9 +67,9 @@ class FenceTest {
 
     @Test
     void aPauseDuringALookCountsNeitherAsALookNorAsAFailure() {
-        long began = fence.looking();
+        long began = fence.polling();
         nanos += TimeUnit.SECONDS.toNanos(30);
-        fence.looked(began);
+        fence.polled(began);
         assertThat(fence.isOpen()).isFalse();
 
         run(3_000, true);
@@ -78,10 +78,10 @@ class FenceTest {
         assertThat(fence.isOpen()).isTrue();
     }
 
-    private void run(long millis, boolean mayServeBlind) {
+    private void run(long millis, boolean mayServeWithoutRecord) {
         for (long passed = 0; passed < millis; passed += 250) {
             nanos += TimeUnit.MILLISECONDS.toNanos(250);
-            fence.tick(() -> mayServeBlind);
+            fence.tick(() -> mayServeWithoutRecord);
         }
     }
 }

@@ -6,7 +6,7 @@ import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
-import io.elastickv.embedded.internal.node.disposable.LocalNode.Standing;
+import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.model.Pair;
@@ -25,7 +25,7 @@ class PairArbiterTest extends Environment {
 
     private static final Instance SELF = new Instance("1".repeat(32), "a", "127.0.0.1:1", true, true);
     private static final Instance PARTNER = new Instance("2".repeat(32), "b", "127.0.0.1:2", true, true);
-    private static final Standing TOGETHER = new Standing(
+    private static final NodeView TOGETHER = new NodeView(
             "cluster",
             false,
             Map.of("a", SELF.id(), "b", PARTNER.id()),
@@ -57,7 +57,8 @@ class PairArbiterTest extends Environment {
             case "outlive" -> outlived.add((Pair) arguments[1]);
             default -> throw new AssertionError(method);
         });
-        arbiter = new PairArbiter(new Surroundings(node, NodeConfig.Deployment.DEFAULT, this, () -> 0, null), records);
+        arbiter = new PairArbiter(
+                new LifecycleContext(node, NodeConfig.Deployment.DEFAULT, this, () -> 0, null), records);
     }
 
     @Test

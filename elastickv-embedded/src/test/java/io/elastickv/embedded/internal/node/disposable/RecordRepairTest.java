@@ -9,7 +9,7 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Backup;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.State;
-import io.elastickv.embedded.internal.node.disposable.LocalNode.Standing;
+import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
 import io.elastickv.embedded.internal.raft.core.model.Pair;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -42,11 +42,11 @@ class RecordRepairTest extends Environment {
         LocalNode node = Stubs.of(LocalNode.class, (proxy, method, arguments) -> switch (method.getName()) {
             case "self" -> SELF;
             case "hasEnded" -> false;
-            case "standing" -> new Standing(cluster, false, Map.of(), Set.of(), Map.of(), Set.of(), false, true);
+            case "view" -> new NodeView(cluster, false, Map.of(), Set.of(), Map.of(), Set.of(), false, true);
             default -> throw new AssertionError(method);
         });
-        records.inspectWith(
-                new RecordRepair(new Surroundings(node, NodeConfig.Deployment.DEFAULT, this, () -> 0, null), records));
+        records.inspectWith(new RecordRepair(
+                new LifecycleContext(node, NodeConfig.Deployment.DEFAULT, this, () -> 0, null), records));
         records.update(record -> {
             record.revision = 100;
             record.addFormer("yesterday");

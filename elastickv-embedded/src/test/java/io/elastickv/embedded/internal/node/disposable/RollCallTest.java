@@ -4,19 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.common.Environment;
-import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
-import io.elastickv.embedded.internal.node.disposable.LocalNode.Standing;
+import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class RollCallTest extends Environment {
+class RollCallTest {
 
     private static final long SECOND = 1_000_000_000L;
 
@@ -25,18 +23,17 @@ class RollCallTest extends Environment {
     @Test
     void theNextProcessContinuesTheRollCallOfAProcessThatHasCrashed(@TempDir Path root) throws IOException {
         RecordStore records = RecordStore.standalone(Environment.SYSTEM, MeetingPlace.directory(root));
-        Standing alone = new Standing("", false, Map.of(), Set.of(), Map.of(), Set.of(), false, true);
+        NodeView alone = new NodeView("", false, Map.of(), Set.of(), Map.of(), Set.of(), false, true);
         Instance crashed = new Instance("1", "crashed", "host:1", true, true);
         records.update(record -> record.instances.put(crashed.id(), crashed));
 
         List<Instance> silent = List.of();
         for (int process = 0; process < 6 && silent.isEmpty(); process++) {
-            RollCall rollCall =
-                    new RollCall(new Surroundings(null, NodeConfig.Deployment.DEFAULT, this, () -> 0, null));
+            RollCall rollCall = new RollCall(nanos);
             for (int second = 0; second < 5 && silent.isEmpty(); second++) {
                 nanos += SECOND;
                 ClusterRecord record = records.read();
-                rollCall.maintain(records, record, alone, true);
+                records.update(rollCall.maintain(record, alone, true, nanos).orElse(unchanged -> {}));
                 silent = rollCall.silent(record);
             }
         }
@@ -48,17 +45,18 @@ class RollCallTest extends Environment {
     @Test
     void noProgressIsHandedOnWhileAMemberIsReachableButCannotAnswer(@TempDir Path root) throws IOException {
         RecordStore records = RecordStore.standalone(Environment.SYSTEM, MeetingPlace.directory(root));
-        Standing connected = new Standing("", false, Map.of(), Set.of(), Map.of(), Set.of("blind"), false, true);
+        NodeView connected = new NodeView("", false, Map.of(), Set.of(), Map.of(), Set.of("blind"), false, true);
         records.update(record -> {
             record.instances.put("1", new Instance("1", "blind", "host:1", true, true));
             record.openRollCall();
             record.watchedSeconds = 3;
         });
-        RollCall rollCall = new RollCall(new Surroundings(null, NodeConfig.Deployment.DEFAULT, this, () -> 0, null));
+        RollCall rollCall = new RollCall(nanos);
 
         for (int second = 0; second < 20; second++) {
             nanos += SECOND;
-            rollCall.maintain(records, records.read(), connected, true);
+            records.update(
+                    rollCall.maintain(records.read(), connected, true, nanos).orElse(unchanged -> {}));
         }
 
         assertThat(records.read().watchedSeconds).isZero();
@@ -66,33 +64,23 @@ class RollCallTest extends Environment {
 
     @Test
     void anOutageOfTheMeetingPlaceDoesNotMakeAnInstanceSilent() throws IOException {
-        RollCall rollCall = new RollCall(new Surroundings(null, NodeConfig.Deployment.DEFAULT, this, () -> 0, null));
-        Standing alone = new Standing("", false, Map.of(), Set.of(), Map.of(), Set.of(), false, true);
+        RollCall rollCall = new RollCall(nanos);
+        NodeView alone = new NodeView("", false, Map.of(), Set.of(), Map.of(), Set.of(), false, true);
         Instance other = new Instance("1", "other", "host:1", true, true);
         ClusterRecord record = new ClusterRecord();
         record.instances.put(other.id(), other);
         record.openRollCall();
         nanos += 60 * SECOND;
-        rollCall.maintain(null, record, alone, true);
+        rollCall.maintain(record, alone, true, nanos);
 
         nanos += 20 * SECOND;
         for (int seconds = 0; seconds < 12; seconds++) {
-            rollCall.maintain(null, record, alone, true);
+            rollCall.maintain(record, alone, true, nanos);
             assertThat(rollCall.silent(record)).isEmpty();
             nanos += SECOND;
         }
 
-        rollCall.maintain(null, record, alone, true);
+        rollCall.maintain(record, alone, true, nanos);
         assertThat(rollCall.silent(record)).containsExactly(other);
-    }
-
-    @Override
-    public long nanoTime() {
-        return nanos;
-    }
-
-    @Override
-    public <T> T get(CompletableFuture<T> future, long timeoutNanos) {
-        throw new AssertionError("a roll call does not wait");
     }
 }

@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
  *
  * @param jobs runs each task on its own thread
  */
-record Surroundings(
+record LifecycleContext(
         LocalNode node,
         NodeConfig.Deployment settings,
         Environment environment,

@@ -1,0 +1,410 @@
+package io.elastickv.embedded.internal.node.disposable;
+
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Backup;
+import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
+import io.elastickv.embedded.internal.node.disposable.Effect.Plain;
+import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
+import io.elastickv.embedded.internal.node.disposable.LocalNode.Stage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The life of a disposable node as a state machine (ADR 0081). Each method whose name starts with {@code on} takes an
+ * event and returns the effects, which the {@link LifecycleDriver} carries out. The class does no I/O, reads no clock
+ * and is not thread-safe. docs/internals/architecture.md has a diagram of the states.
+ *
+ * <p>A new node joins the cluster that the record names. If no cluster runs, the first node to claim the record founds
+ * one from the last backup. A stopping node is drained. If all members are stopping, they advance through the last
+ * states together, and the catalog's leader writes the final backup.
+ */
+final class LifecycleCore {
+    /** The states. From {@link #MEMBER} on, a node never returns to an earlier state. */
+    enum State {
+        /** No running cluster is known. The node claims the founding as soon as the record permits. */
+        WAITING,
+        JOINING,
+        /** The node cannot enter a cluster until an operator accepts a loss. */
+        BLOCKED,
+        /** The node has claimed the founding, and imports the last backup. */
+        RESTORING,
+        /** The new cluster has its data, but serves nothing until the record names it. */
+        RESTORED,
+        MEMBER,
+        /** The members that stay are taking the node's replicas. */
+        DRAINING,
+        /** All members are stopping, and this node has ended its queue consumers, transactions and locks. */
+        CLOSING,
+        /** The node accepts no more writes, and waits for the final backup. */
+        SEALED,
+        /** The node has ended, and its data is no longer needed. */
+        LEFT,
+        /** The node has ended with data that is not safe elsewhere, so it stays in the record. */
+        INTERRUPTED
+    }
+
+    /** How an {@link Effect.Restore} has ended. */
+    enum RestoreOutcome {
+        RESTORED,
+        FINAL_BACKUP_DAMAGED,
+        UNAVAILABLE
+    }
+
+    /**
+     * The result of a successful poll of the record.
+     *
+     * @param clusterToFound the ID that a cluster would have if this node founded it
+     * @param mayHaveOldDrain see {@link LocalNode#mayHaveOldDrain}
+     */
+    record Poll(
+            ClusterRecord record,
+            NodeView view,
+            Instance self,
+            String clusterToFound,
+            boolean mayHaveOldDrain,
+            long nanos,
+            long wallMillis) {}
+
+    /** How far the versions skip ahead if this node's clock is behind the previous cluster's clocks. */
+    private static final long SKIP_MILLIS = 60_000;
+
+    /** How long the stopping members wait for an unreachable member before they stop without it. */
+    private static final long PATIENCE_NANOS = 2_000_000_000L;
+
+    private static final Effect UNBLOCKED = new Effect.ReportBlocked(null);
+
+    private final String name;
+    private final NodeConfig.Deployment settings;
+    private final RollCall rollCall;
+    private final long mayFoundNanos;
+    private final Durations<String> absences = new Durations<>();
+
+    private State state = State.WAITING;
+    private boolean closeRequested;
+    private String problem = "the meeting place has not answered yet";
+    private long floorMillis;
+
+    /** The backups whose newest one is a final backup that could not be loaded. */
+    private @Nullable List<Backup> damaged;
+
+    /** Creates the state machine of a node that does not found a first cluster before {@code mayFoundNanos}. */
+    LifecycleCore(String name, NodeConfig.Deployment settings, RollCall rollCall, long mayFoundNanos) {
+        this.name = name;
+        this.settings = settings;
+        this.rollCall = rollCall;
+        this.mayFoundNanos = mayFoundNanos;
+    }
+
+    State state() {
+        return state;
+    }
+
+    boolean hasEnded() {
+        return hasReached(State.LEFT);
+    }
+
+    /** Describes what the node is waiting for, while it enters or leaves its cluster. */
+    String problem() {
+        return problem;
+    }
+
+    private boolean hasReached(State other) {
+        return state.compareTo(other) >= 0;
+    }
+
+    private void advanceTo(State next) {
+        if (!hasReached(next)) {
+            state = next;
+        }
+    }
+
+    // ---- entering a cluster
+
+    List<Effect> onPoll(Poll poll) {
+        ClusterRecord record = poll.record;
+        if (poll.view.isInCluster() && !hasEnded()) {
+            return asMember(poll);
+        } else if (closeRequested || hasReached(State.MEMBER)) {
+            return List.of();
+        } else if (poll.view.held() && record.isRunning(poll.view.cluster())) {
+            return List.of(Plain.SERVE);
+        } else if (record.founder.equals(poll.self.id())) {
+            return found(poll);
+        } else if (hasReached(State.RESTORING)) {
+            problem = "another node has taken over the founding of the cluster";
+            return List.of();
+        } else if (record.state == ClusterRecord.State.RUNNING) {
+            return join(poll);
+        } else if (record.state == ClusterRecord.State.NEW
+                && !poll.view.present().isEmpty()) {
+            return joinAny();
+        }
+        return claim(poll);
+    }
+
+    List<Effect> onPollFailed(NodeView view, String reason) {
+        if (!hasReached(State.DRAINING)) {
+            problem = "the meeting place is unavailable: " + reason;
+        }
+        return view.cluster().isEmpty()
+                        && !hasReached(State.RESTORING)
+                        && !view.present().isEmpty()
+                ? joinAny()
+                : List.of();
+    }
+
+    private List<Effect> joinAny() {
+        advanceTo(State.JOINING);
+        return List.of(new Effect.Join(""));
+    }
+
+    private List<Effect> join(Poll poll) {
+        ClusterRecord seen = poll.record;
+        Effect join = new Effect.Join(seen.cluster);
+        advanceTo(State.JOINING);
+        boolean nameIsTaken = seen.members().stream()
+                .anyMatch(one -> one.name().equals(name) && !one.id().equals(poll.self.id()));
+        problem = "the node is joining the cluster at "
+                + seen.members().stream().map(Instance::address).toList()
+                + (nameIsTaken
+                        ? ". Another instance has this name; unless it has crashed, remove the name setting"
+                        : "");
+        if (!poll.view.present().isEmpty()) {
+            state = State.JOINING;
+            return List.of(join, UNBLOCKED);
+        }
+        if (!isAllLost(seen)) {
+            return List.of(join);
+        }
+        return List.of(join, onceAccepted(seen, allLost(seen), record -> {
+            if (record.isRunning(seen.cluster) && isAllLost(record)) {
+                String loss = allLost(record);
+                rollCall.silent(record).forEach(one -> record.unlist(one.id()));
+                record.stop(false);
+                record.recordLoss(loss);
+            }
+        }));
+    }
+
+    /** Changes the record if the loss is accepted, and otherwise asks for an operator. */
+    private Effect onceAccepted(ClusterRecord seen, String loss, Consumer<ClusterRecord> change) {
+        if (seen.accepted || settings.acceptsLoss()) {
+            return new Effect.UpdateRecord(change);
+        }
+        state = State.BLOCKED;
+        problem = loss;
+        return new Effect.ReportBlocked(loss);
+    }
+
+    private boolean isAllLost(ClusterRecord record) {
+        return rollCall.hasEnded(record) && rollCall.silent(record).containsAll(record.members());
+    }
+
+    private static String allLost(ClusterRecord record) {
+        return "all instances " + record.members().stream().map(Instance::name).toList()
+                + " have ended without a final backup. " + ClusterRecord.remainingCopy(record.backups);
+    }
+
+    private List<Effect> claim(Poll poll) {
+        state = State.WAITING;
+        problem = poll.record.founder.isEmpty()
+                ? "the node is waiting for the previous cluster to end"
+                : "another instance is founding the cluster";
+        return poll.record.state == ClusterRecord.State.NEW && poll.nanos - mayFoundNanos < 0
+                ? List.of(Plain.STOP_JOINING, UNBLOCKED)
+                : List.of(Plain.STOP_JOINING, UNBLOCKED, new Effect.UpdateRecord(record -> claimIn(record, poll)));
+    }
+
+    private void claimIn(ClusterRecord record, Poll poll) {
+        // A roll call can only replace a founder that is listed.
+        if (record.state == ClusterRecord.State.RUNNING || !record.instances.containsKey(poll.self.id())) {
+            return;
+        }
+        rollCall.silent(record).forEach(one -> record.unlist(one.id()));
+        // A member of the previous cluster may serve until it has read the record and removed itself.
+        if (record.founder.isEmpty() && record.members().isEmpty()) {
+            // Other instances may have written since the poll, which does not mean that this clock is behind.
+            long floor = poll.wallMillis > poll.record.highMillis
+                    ? Math.max(poll.wallMillis, record.highMillis + 1)
+                    : record.highMillis + SKIP_MILLIS;
+            floorMillis = record.state == ClusterRecord.State.NEW ? 0 : floor;
+            record.highMillis = Math.max(record.highMillis, floorMillis);
+            record.founder = poll.self.id();
+            // Until the cluster runs, its directory is as worthless as that of a cluster that has ended.
+            record.addFormer(poll.clusterToFound);
+        }
+    }
+
+    private List<Effect> found(Poll poll) {
+        ClusterRecord seen = poll.record;
+        String id = poll.self.id();
+        if (state == State.RESTORED) {
+            return List.of(new Effect.UpdateRecord(record -> {
+                if (record.founder.equals(id)) {
+                    record.start(poll.clusterToFound);
+                    record.instances.put(id, poll.self.asMember(true));
+                }
+            }));
+        }
+        if (state == State.RESTORING) {
+            return List.of();
+        }
+        if (seen.complete && seen.backups.equals(damaged)) {
+            String loss = "the cluster's final backup is missing or damaged. "
+                    + ClusterRecord.remainingCopy(seen.backups.subList(0, seen.backups.size() - 1));
+            return List.of(onceAccepted(seen, loss, record -> {
+                if (record.founder.equals(id) && record.complete) {
+                    record.complete = false;
+                    record.recordLoss(loss);
+                }
+            }));
+        }
+        state = State.RESTORING;
+        problem = "the node is founding the cluster" + (seen.backups.isEmpty() ? "" : " from its last backup");
+        return List.of(UNBLOCKED, new Effect.Restore(seen, floorMillis));
+    }
+
+    List<Effect> onRestoreEnded(List<Backup> backups, RestoreOutcome outcome) {
+        if (state == State.RESTORING) {
+            state = outcome == RestoreOutcome.RESTORED ? State.RESTORED : State.WAITING;
+        }
+        if (outcome == RestoreOutcome.FINAL_BACKUP_DAMAGED) {
+            damaged = backups;
+        }
+        return List.of();
+    }
+
+    // ---- being a member
+
+    private List<Effect> asMember(Poll poll) {
+        NodeView view = poll.view;
+        advanceTo(State.MEMBER);
+        if (!closeRequested
+                && poll.mayHaveOldDrain
+                && view.draining().contains(name)
+                && (!view.isAllDraining() || view.members().size() == 1)) {
+            return List.of(UNBLOCKED, new Effect.CancelDrain(view));
+        }
+        // The other members may have drained this node while it was unreachable, and nobody can join any more.
+        return view.isAllDraining() && beginsToDrain() ? List.of(UNBLOCKED, Plain.START_HAND_OVER) : List.of(UNBLOCKED);
+    }
+
+    /**
+     * Handles a record that shows that the cluster continues without this node.
+     *
+     * @param before the record of the previous poll, or null
+     */
+    List<Effect> onDismissed(String reason, @Nullable ClusterRecord before, ClusterRecord record) {
+        if (hasEnded()) {
+            return List.of();
+        }
+        List<Effect> effects = new ArrayList<>();
+        if (!closeRequested || state != State.SEALED) {
+            effects.add(new Effect.Fail(reason));
+        }
+        // A sealed node cannot tell whether the successor started from the final backup, unless no loss was counted.
+        if (state == State.SEALED
+                && before != null
+                && (record.losses == before.losses
+                        || (record.state == ClusterRecord.State.STOPPED && record.complete))) {
+            effects.add(Plain.COMPLETE_HAND_OVER);
+        }
+        state = State.LEFT;
+        return effects;
+    }
+
+    // ---- leaving
+
+    List<Effect> onCloseRequested() {
+        closeRequested = true;
+        return List.of();
+    }
+
+    List<Effect> onHandOverRequested() {
+        // After a dismissal, the hand-over only finds that the node has ended.
+        return beginsToDrain() || hasEnded() ? List.of(Plain.START_HAND_OVER) : List.of();
+    }
+
+    private boolean beginsToDrain() {
+        if (hasReached(State.DRAINING)) {
+            return false;
+        }
+        state = State.DRAINING;
+        problem = "the cluster has not answered";
+        return true;
+    }
+
+    List<Effect> onHandOverTick(NodeView view, long nanos) {
+        Set<String> gone = absences.lasting(view.members(false), PATIENCE_NANOS, nanos);
+        if (hasEnded()) {
+            return List.of();
+        } else if (!view.members().containsKey(name)) {
+            return List.of(Plain.COMPLETE_HAND_OVER);
+        } else if (!view.draining().contains(name)) {
+            problem = "the cluster has not confirmed the hand-over";
+            return List.of(new Effect.Drain(name));
+        } else if (!view.draining().containsAll(view.members(true))) {
+            problem = "the other instances have not taken all replicas yet";
+        } else if (!view.isAllDraining()) {
+            problem = "the members " + view.members(false) + " are not reachable";
+            return gone.stream()
+                    .filter(member -> !view.draining().contains(member))
+                    .<Effect>map(Effect.Drain::new)
+                    .toList();
+        } else if (settings.meetingPlace() == null) {
+            problem = "no instance stays, and there is no meeting place that could keep the data";
+        } else if (gone.containsAll(view.members(false))) {
+            return stopCluster(view);
+        }
+        return List.of();
+    }
+
+    private List<Effect> stopCluster(NodeView view) {
+        List<LocalNode.Peer> members = view.members(true).stream()
+                .map(member -> Objects.requireNonNull(view.present().get(member)))
+                .toList();
+        Stage stage = state == State.SEALED ? Stage.SEALED : state == State.CLOSING ? Stage.CLOSED : Stage.SERVING;
+        // A member's services need the other members' shards in order to close.
+        if (members.stream().anyMatch(member -> member.stage().compareTo(stage) < 0)) {
+            problem = "another member has not stopped serving yet";
+        } else if (state != State.SEALED) {
+            return List.of(new Effect.Enter(state == State.DRAINING ? Stage.CLOSED : Stage.SEALED));
+        } else if (view.leadsCatalog()) {
+            return List.of(
+                    new Effect.WriteFinalBackup(
+                            view.cluster(),
+                            members.stream().map(LocalNode.Peer::id).toList()),
+                    Plain.COMPLETE_HAND_OVER);
+        }
+        return List.of();
+    }
+
+    List<Effect> onEntered(Stage stage) {
+        advanceTo(stage == Stage.CLOSED ? State.CLOSING : State.SEALED);
+        problem = "the final backup has not been written";
+        return List.of();
+    }
+
+    List<Effect> onHandOverStepFailed(String reason) {
+        problem = reason;
+        return List.of();
+    }
+
+    List<Effect> onHandOverTimedOut() {
+        return closeRequested
+                ? List.of()
+                : List.of(new Effect.Fail("all members are stopping, and " + problem + ". Restart this instance"));
+    }
+
+    /** Handles the end of the node. Only the first such event counts. */
+    List<Effect> onEnded(boolean dataIsNeeded) {
+        if (!hasEnded()) {
+            state = dataIsNeeded ? State.INTERRUPTED : State.LEFT;
+        }
+        return List.of();
+    }
+}

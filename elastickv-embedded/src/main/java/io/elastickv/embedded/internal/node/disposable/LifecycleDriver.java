@@ -1,0 +1,188 @@
+package io.elastickv.embedded.internal.node.disposable;
+
+import io.elastickv.embedded.internal.common.OncePerInterval;
+import io.elastickv.embedded.internal.node.disposable.Effect.Plain;
+import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Passes events to the {@link LifecycleCore}, and carries out its effects on the calling thread. Thread-safe. */
+final class LifecycleDriver {
+    private static final Logger LOG = LoggerFactory.getLogger(LifecycleDriver.class);
+
+    /** How long a node with seeds or a discovery looks for a cluster that is older than its meeting place. */
+    private static final long SEARCH_NANOS = 5_000_000_000L;
+
+    private static final long HAND_OVER_TICK_MILLIS = 25;
+
+    /** Only the polling thread uses the roll call, also inside the core. */
+    final RollCall rollCall;
+
+    private final LifecycleContext context;
+    private final LocalNode node;
+    private final @Nullable RecordStore records;
+    private final @Nullable BackupRotation backups;
+    private final OncePerInterval warnings = new OncePerInterval(Duration.ofSeconds(10));
+    private final CompletableFuture<Boolean> handedOver = new CompletableFuture<>();
+
+    // Guarded by this.
+    private final LifecycleCore core;
+
+    /** Used only by the thread of the hand-over. */
+    private long deadlineNanos;
+
+    /**
+     * Creates a driver.
+     *
+     * @param records the cluster's record, or null without a meeting place
+     * @param hasContacts whether the node is configured to find other nodes without the meeting place too
+     */
+    LifecycleDriver(LifecycleContext context, String name, @Nullable RecordStore records, boolean hasContacts) {
+        this.context = context;
+        this.node = context.node();
+        this.records = records;
+        this.backups = records == null ? null : new BackupRotation(context, records);
+        this.rollCall = new RollCall(context.nanos());
+        this.core = new LifecycleCore(
+                name, context.settings(), rollCall, context.nanos() + (hasContacts ? SEARCH_NANOS : 0));
+    }
+
+    BackupRotation backups() {
+        return Objects.requireNonNull(backups);
+    }
+
+    /** Returns whether the hand-over has saved the data. The result is late if the meeting place hangs. */
+    CompletableFuture<Boolean> handedOver() {
+        return handedOver;
+    }
+
+    /** Calls the core while no other thread does. */
+    synchronized <T> T ask(Function<LifecycleCore, T> question) {
+        return question.apply(core);
+    }
+
+    /** Delivers an event, and blocks until its effects are carried out. */
+    void deliver(Function<LifecycleCore, List<Effect>> event) throws IOException {
+        for (Effect effect : ask(event)) {
+            carryOut(effect);
+        }
+    }
+
+    /** Delivers an event whose effects do not use the meeting place. */
+    void report(Function<LifecycleCore, List<Effect>> event) {
+        try {
+            deliver(event);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void carryOut(Effect effect) throws IOException {
+        if (effect instanceof Effect.UpdateRecord update) {
+            Objects.requireNonNull(records).update(update.change());
+        } else if (effect instanceof Effect.Join join) {
+            node.join(join.cluster());
+        } else if (effect instanceof Effect.Restore restore) {
+            context.jobs().execute(() -> restore(restore.record(), restore.floorMillis()));
+        } else if (effect instanceof Effect.ReportBlocked blocked) {
+            node.reportBlocked(blocked.reason());
+        } else if (effect instanceof Effect.Drain drain) {
+            if (drain.member().equals(context.name()) || node.isDisposable(drain.member())) {
+                node.drain(drain.member());
+            }
+        } else if (effect instanceof Effect.Enter enter) {
+            node.enter(enter.stage());
+            deliver(life -> life.onEntered(enter.stage()));
+        } else if (effect instanceof Effect.WriteFinalBackup backup) {
+            backups()
+                    .writeFinal(
+                            backup.cluster(),
+                            backup.instances(),
+                            Duration.ofNanos(Math.max(1, deadlineNanos - context.nanos())));
+        } else if (effect instanceof Effect.CancelDrain cancel) {
+            cancelDrain(cancel.view());
+        } else if (effect instanceof Effect.Fail fail) {
+            node.fail(fail.reason());
+        } else {
+            switch ((Plain) effect) {
+                case STOP_JOINING -> node.stopJoining();
+                case SERVE -> node.release();
+                case START_HAND_OVER -> context.jobs().execute(this::handOver);
+                case COMPLETE_HAND_OVER -> handedOver.complete(true);
+            }
+        }
+    }
+
+    private void restore(ClusterRecord record, long floorMillis) {
+        LifecycleCore.RestoreOutcome outcome = load(record);
+        try {
+            if (outcome == LifecycleCore.RestoreOutcome.RESTORED) {
+                node.found(floorMillis);
+            }
+            deliver(life -> life.onRestoreEnded(record.backups, outcome));
+        } catch (IOException | RuntimeException | Error e) {
+            node.fail("the cluster could not be founded from its last backup, which is unchanged: " + e);
+        }
+    }
+
+    private LifecycleCore.RestoreOutcome load(ClusterRecord record) {
+        try {
+            return backups().loadNewest(record)
+                    ? LifecycleCore.RestoreOutcome.RESTORED
+                    : LifecycleCore.RestoreOutcome.FINAL_BACKUP_DAMAGED;
+        } catch (IOException | RuntimeException | Error e) {
+            if (warnings.tryAcquire(context.nanos())) {
+                LOG.warn("node {} cannot fetch the last backup, and keeps trying: {}", context.name(), e.toString());
+            }
+            context.pause(1_000);
+            return LifecycleCore.RestoreOutcome.UNAVAILABLE;
+        }
+    }
+
+    private void cancelDrain(NodeView view) throws IOException {
+        // The previous process may have left a write in flight that would mark the cluster as stopped.
+        ClusterRecord record = Objects.requireNonNull(records).update(latest -> {
+            if (latest.isRunning(view.cluster()) && view.isAllDraining()) {
+                latest.upload = "";
+            }
+        });
+        if (record.isRunning(view.cluster())) {
+            node.stay();
+        }
+    }
+
+    private void handOver() {
+        deadlineNanos = context.nanos() + context.settings().handOverTimeout().toNanos();
+        try {
+            while (!handedOver.isDone() && !node.hasEnded() && context.nanos() - deadlineNanos < 0) {
+                tickHandOver();
+                if (!handedOver.isDone() && !context.pause(HAND_OVER_TICK_MILLIS)) {
+                    return;
+                }
+            }
+        } finally {
+            if (handedOver.complete(false)) {
+                report(LifecycleCore::onHandOverTimedOut);
+            }
+        }
+    }
+
+    private void tickHandOver() {
+        try {
+            NodeView view = node.view();
+            deliver(life -> life.onHandOverTick(view, context.nanos()));
+        } catch (IOException | RuntimeException e) {
+            LOG.debug("node {}: a step of the hand-over failed", context.name(), e);
+            report(life -> life.onHandOverStepFailed(e.toString()));
+            context.pause(10 * HAND_OVER_TICK_MILLIS);
+        }
+    }
+}

@@ -1,0 +1,302 @@
+package io.elastickv.embedded.internal.node.disposable;
+
+import io.elastickv.embedded.internal.common.OncePerInterval;
+import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
+import io.elastickv.embedded.internal.node.disposable.ClusterRecord.State;
+import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
+import io.elastickv.embedded.internal.node.disposable.LocalNode.Stage;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Polls the cluster's record and passes it to the {@link LifecycleDriver}, for a data node that has a meeting place. A
+ * node that is not disposable only registers and writes backups. Thread-safe.
+ */
+final class RecordPoller {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RecordPoller.class);
+
+    /** The time between two polls while something is happening. */
+    static final long STEP_MILLIS = 200;
+
+    /** The time between two polls in a healthy cluster. */
+    private static final long HEALTHY_NANOS = 2_000_000_000L;
+
+    private final LifecycleContext context;
+    private final LocalNode node;
+    private final boolean disposable;
+    private final RecordStore records;
+    private final Fence fence;
+    private final Registration registration;
+    private final PairArbiter arbiter;
+    private final LossRecovery recovery;
+    private final BackupRotation backups;
+    private final LifecycleDriver driver;
+    private final StartupProgress startup;
+    private final OncePerInterval warnings = new OncePerInterval(Duration.ofMinutes(1));
+    private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    private final long startNanos;
+
+    /** The names of all nodes that have been members since the last poll, by ID. */
+    private final Map<String, String> witnessed = new ConcurrentHashMap<>();
+
+    private long polledNanos;
+    private boolean cleanedUp;
+    private volatile long answeredNanos;
+    private volatile @Nullable ClusterRecord last;
+    private volatile boolean clusterIsSealed;
+
+    /**
+     * Creates the poller.
+     *
+     * @param resumed whether the node has started with a directory that was already in a cluster
+     */
+    RecordPoller(LifecycleContext context, RecordStore records, LifecycleDriver driver, boolean resumed) {
+        this.context = context;
+        this.node = context.node();
+        this.disposable = context.settings().disposable();
+        this.records = records;
+        this.fence = new Fence(context::nanos);
+        this.registration = new Registration(context, resumed);
+        this.driver = driver;
+        this.arbiter = new PairArbiter(context, records);
+        this.recovery = new LossRecovery(context, records, driver.rollCall);
+        this.backups = driver.backups();
+        this.startNanos = context.nanos();
+        this.startup = new StartupProgress(context, this::mayServe);
+        this.answeredNanos = startNanos;
+        records.inspectWith(new RecordRepair(context, records));
+    }
+
+    void start() {
+        context.jobs().execute(() -> {
+            try {
+                while (!driver.ask(LifecycleCore::hasEnded) && !node.hasEnded()) {
+                    stepSafely();
+                    context.pause(STEP_MILLIS);
+                }
+                unlistIfNeedless();
+            } finally {
+                ended.complete(true);
+            }
+        });
+    }
+
+    /** Returns the record as of the last poll, or null if no poll has succeeded. */
+    @Nullable
+    ClusterRecord last() {
+        return last;
+    }
+
+    StartupProgress startup() {
+        return startup;
+    }
+
+    /** Returns whether a recent poll of the record has succeeded. */
+    boolean reachesMeetingPlace() {
+        return context.nanos() - answeredNanos < 2 * HEALTHY_NANOS;
+    }
+
+    /** Returns whether the node may not serve until it has read the record again. */
+    boolean isFenced() {
+        return !fence.isOpen();
+    }
+
+    boolean mayServe() {
+        return fence.isOpen() && !clusterIsSealed;
+    }
+
+    /** See {@link Fence#tick}. */
+    void tick() {
+        NodeView view = node.view();
+        view.members().forEach((name, id) -> witnessed.put(id, name));
+        checkSeal(view);
+        fence.tick(() -> mayServeWithoutRecord(view));
+    }
+
+    /** The others may have begun the final backup without this node, which must not add writes when it returns. */
+    private synchronized void checkSeal(NodeView view) {
+        ClusterRecord record = last;
+        clusterIsSealed = (record != null && record.isSealed())
+                || view.present().values().stream().anyMatch(peer -> peer.stage() == Stage.SEALED);
+    }
+
+    private boolean mayServeWithoutRecord(NodeView view) {
+        ClusterRecord record = last;
+        // A lone node cannot tell whether its directory still belongs to a cluster.
+        if (record == null && view.members(true).size() <= 1) {
+            return false;
+        }
+        // Without an operator, any instance that this node does not reach may be about to continue on its own.
+        Map<String, String> instances = new HashMap<>(witnessed);
+        if (record != null) {
+            record.members().forEach(one -> instances.put(one.id(), one.name()));
+        }
+        return !context.settings().acceptsLoss()
+                || instances.entrySet().stream()
+                        .allMatch(one -> view.isPresent(one.getValue(), one.getKey()) || node.hasLeft(one.getValue()));
+    }
+
+    /** Records that an operator accepts the pending loss. */
+    void acceptLoss() throws IOException {
+        records.update(record -> record.accepted = true);
+    }
+
+    /** Returns a future that completes when the polls have ended and the node has left the record, if it may. */
+    CompletableFuture<Boolean> ended() {
+        return ended;
+    }
+
+    private void unlistIfNeedless() {
+        NodeView view = node.view();
+        driver.report(life -> life.onEnded(view.isInCluster()));
+        try {
+            if (driver.ask(LifecycleCore::state) == LifecycleCore.State.LEFT) {
+                records.update(record -> {
+                    if (view.held() && record.isRunning(view.cluster())) {
+                        // The new cluster has served nothing, so the backup still has all its data.
+                        record.stop(true);
+                    }
+                    record.unlist(context.id());
+                });
+            }
+        } catch (IOException e) {
+            LOG.debug("node {} stays in the record until another node removes it", context.name(), e);
+        }
+    }
+
+    private void stepSafely() {
+        try {
+            step();
+        } catch (IOException e) {
+            if (!driver.ask(LifecycleCore::hasEnded) && warnings.tryAcquire(context.nanos())) {
+                LOG.warn("node {} cannot use its meeting place, and keeps trying: {}", context.name(), e.toString());
+            }
+        } catch (RuntimeException | Error e) {
+            if (!driver.ask(LifecycleCore::hasEnded) && !node.hasEnded() && warnings.tryAcquire(context.nanos())) {
+                LOG.error("node {}: a step at the meeting place failed", context.name(), e);
+            }
+        }
+    }
+
+    private void step() throws IOException {
+        NodeView view = node.view();
+        if (isHealthy(view) && context.nanos() - polledNanos < HEALTHY_NANOS) {
+            return;
+        }
+        ClusterRecord record = poll(view);
+        if (record == null) {
+            return;
+        }
+        if (disposable) {
+            act(record, view);
+        }
+        if (view.isInCluster()) {
+            backups.step(record, view, context.nanos() - startNanos);
+            cleanUpOnce(view);
+        }
+    }
+
+    private void act(ClusterRecord record, NodeView view) throws IOException {
+        node.contact(record.instances.values());
+        boolean inTrouble = view.isInCluster() ? !view.hasMajorities() : !record.founder.equals(context.id());
+        Optional<Consumer<ClusterRecord>> change = driver.rollCall.maintain(record, view, inTrouble, context.nanos());
+        if (change.isPresent()) {
+            records.update(change.get());
+        }
+        LifecycleCore.Poll poll = new LifecycleCore.Poll(
+                record,
+                view,
+                node.self(),
+                node.clusterToFound(),
+                node.mayHaveOldDrain(),
+                context.nanos(),
+                context.wallMillis().getAsLong());
+        driver.deliver(life -> life.onPoll(poll));
+        if (view.isInCluster()) {
+            arbiter.step(record, view);
+            if (!view.hasMajorities()) {
+                recovery.step(record, view);
+            }
+        }
+        startup.polled(record, driver.ask(LifecycleCore::state) == LifecycleCore.State.BLOCKED);
+    }
+
+    private boolean isHealthy(NodeView view) {
+        ClusterRecord record = last;
+        return record != null
+                && (!disposable
+                        || (record.isRunning(view.cluster())
+                                && view.isInCluster()
+                                && view.hasMajorities()
+                                && !arbiter.isBusy()
+                                && view.members(false).isEmpty()
+                                && !view.draining().contains(context.name())));
+    }
+
+    /** Reads and updates the record. Returns null if this node is dismissed. */
+    private @Nullable ClusterRecord poll(NodeView view) throws IOException {
+        long beganNanos = fence.polling();
+        polledNanos = beganNanos;
+        ClusterRecord record;
+        try {
+            record = records.update(latest -> registration.register(latest, view));
+        } catch (IOException e) {
+            if (disposable) {
+                driver.deliver(life -> life.onPollFailed(view, String.valueOf(e.getMessage())));
+            }
+            throw e;
+        }
+        String dismissal = registration.dismissal(record, view);
+        if (dismissal != null) {
+            dismiss(record, view, dismissal);
+            return null;
+        }
+        registration.polled(record, last == null);
+        if (last == null && disposable) {
+            // A probation can leave two voters, between which the meeting place must be able to decide.
+            node.listed(record.state == State.RUNNING
+                    && view.cluster().isEmpty()
+                    && record.members().stream().allMatch(Instance::arbitrated));
+        }
+        answeredNanos = context.nanos();
+        last = record;
+        witnessed.keySet().retainAll(view.members().values());
+        checkSeal(view);
+        fence.polled(beganNanos);
+        return record;
+    }
+
+    private void dismiss(ClusterRecord record, NodeView view, String reason) {
+        boolean isOwn = record.isRunning(view.cluster()) || record.former.contains(view.cluster());
+        if (!disposable && !isOwn) {
+            LOG.error("node {} writes no backups, because {}", context.name(), reason);
+            driver.report(life -> life.onEnded(false));
+        } else {
+            driver.report(life -> life.onDismissed(reason + (isOwn ? ". Restart this instance" : ""), last, record));
+        }
+    }
+
+    /** Deletes the streams that the final backups of earlier clusters have displaced. */
+    private void cleanUpOnce(NodeView view) {
+        if (!cleanedUp && view.leadsCatalog()) {
+            cleanedUp = true;
+            context.jobs().execute(() -> {
+                try {
+                    backups.deleteUnused();
+                } catch (IOException | RuntimeException | Error e) {
+                    LOG.debug("node {} leaves the unused streams to the next backup", context.name(), e);
+                }
+            });
+        }
+    }
+}
