@@ -1,5 +1,24 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.embedded.internal.node.base.MajorityClock;
+import io.elastickv.embedded.internal.node.base.EventDispatcher;
+import io.elastickv.embedded.internal.node.base.Callbacks;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.api.CallMetrics;
+import io.elastickv.embedded.internal.node.base.JumpFilteringClock;
+import io.elastickv.api.ClusterEvent;
+import io.elastickv.embedded.internal.node.base.SteadyClock;
+import io.elastickv.embedded.internal.node.base.InterruptFlag;
+import java.util.List;
+import org.slf4j.Logger;
+import io.elastickv.embedded.internal.node.directory.NodeDisk;
+import java.util.Deque;
+import java.util.function.Function;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.transport.Rpc;
+import java.util.function.Consumer;
+import java.util.ArrayDeque;
+import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.api.Backups;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
@@ -19,15 +38,139 @@ import io.elastickv.embedded.internal.shared.KeyEviction;
 import io.elastickv.embedded.internal.shared.MessageBus;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 
-/** Implements the parts of {@link ElastickvNode} that do not depend on the replication engine. */
+/**
+ * Assembles, starts and stops the parts of a node that do not depend on the replication engine; see {@link Lifecycle}.
+ * A subclass adds the network and the replicas. Thread-safe.
+ */
 public abstract class AbstractNode
         implements ElastickvNode, NodeInternals.Provider, MessageBus.Provider, KeyEviction.Provider {
 
-    /** Creates a node. */
-    protected AbstractNode() {}
+    private static final long LEAVE_SESSIONS_NANOS = 250_000_000L;
+
+    protected final NodeConfig config;
+    protected final Lifecycle lifecycle;
+    protected final NodeThreads threads;
+    protected final Callbacks callbacks;
+    protected final EventDispatcher events;
+
+    /** The clock for load measurements, which must not be affected when the system clock is set. */
+    protected final SteadyClock steady;
+
+    /** The clock that determines when keys expire. */
+    protected final MajorityClock clock;
+
+    private final Logger log;
+
+    protected AbstractNode(NodeConfig config, Logger log) {
+        this.config = config;
+        this.log = log;
+        this.lifecycle = new Lifecycle(config.environment(), config.name());
+        this.threads = new NodeThreads(config.environment(), config.name(), this::isIdle);
+        this.callbacks = new Callbacks(config, threads);
+        this.events = new EventDispatcher(callbacks.executor());
+        this.steady = new SteadyClock(config.wallMillis(), config.environment()::nanoTime);
+        this.clock = new MajorityClock(new JumpFilteringClock(config.wallMillis(), steady), steady);
+    }
+
+    protected final Router newRouter(Rpc rpc) {
+        return new Router(
+                config.environment(),
+                config.name(),
+                rpc,
+                config.calls().maxOperations(),
+                config.calls().maxOperationBytes());
+    }
+
+    /**
+     * Starts a node. Returns as soon as its network is up; the cluster may form later.
+     *
+     * @param constructor creates the node, and passes on what must be released if the creation fails
+     * @throws IllegalStateException if the directory or the port cannot be used, or the data cannot be read
+     */
+    protected static <N extends AbstractNode> N launch(
+            NodeConfig config, Function<Consumer<AutoCloseable>, N> constructor) {
+        Deque<AutoCloseable> undo = new ArrayDeque<>();
+        try (InterruptFlag ignored = InterruptFlag.aside()) {
+            try {
+                N node = constructor.apply(undo::push);
+                undo.clear();
+                undo.push(node::end);
+                node.begin();
+                return node;
+            } catch (RuntimeException | Error e) {
+                undo.forEach(NodeDisk::closeQuietly);
+                throw e;
+            }
+        } catch (IllegalStateException e) {
+            throw InterruptFlag.explainStartFailure(config.name(), e);
+        }
+    }
+
+    /** Stops serving. Every later request fails with {@code reason}. */
+    protected final void failNode(String reason) {
+        if (lifecycle.fail(reason)) {
+            log.error("node {} has stopped serving: {}", name(), reason);
+            router().shutDown("this node has stopped serving: " + reason);
+            stopReplicas();
+            events.fire(new ClusterEvent.NodeFailed(reason));
+            lifecycle.settle();
+            disconnectAfterFailure();
+        }
+    }
+
+    /** Closes the node without a hand-over. Idempotent. */
+    protected final void end() {
+        Lifecycle.State before = lifecycle.close();
+        if (before == Lifecycle.State.CLOSED) {
+            return;
+        }
+        // A step that fails must not keep the later steps from releasing the port and the directory.
+        for (AutoCloseable step : closingSteps(before == Lifecycle.State.OPEN)) {
+            try (InterruptFlag ignored = InterruptFlag.aside()) {
+                NodeDisk.closeQuietly(step);
+            }
+        }
+        log.info("node {} is closed", name());
+        lifecycle.settle();
+    }
+
+    /** Ends this node's client sessions, and waits briefly. The shards expire the remaining sessions later. */
+    protected final void leaveSessions() {
+        config.environment().await(router().leaveSessions(LEAVE_SESSIONS_NANOS), LEAVE_SESSIONS_NANOS);
+    }
+
+    /** Starts the network, the replicas and the periodic tasks. */
+    protected abstract void begin();
+
+    /** Returns whether all replicas are quiescent. */
+    protected boolean isIdle() {
+        return false;
+    }
+
+    /** Ends the replicas of a failed node. */
+    protected abstract void stopReplicas();
+
+    /** Lets the peers treat this failed node as down. */
+    protected abstract void disconnectAfterFailure();
+
+    /** Returns the steps that close the node, depending on whether the node was serving. */
+    protected abstract List<AutoCloseable> closingSteps(boolean serving);
+
+    /** Returns the router, which sends operations to local and remote replicas. */
+    protected abstract Router router();
 
     /** Returns the node's services. */
     protected abstract NodeServices services();
+
+    @Override
+    public final String name() {
+        return config.name();
+    }
+
+    @Override
+    public CallMetrics callMetrics() {
+        return router().metrics();
+    }
 
     @Override
     public KeyValueStore store() {

@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.api.CallMetrics;
 import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ClusterView;
@@ -9,16 +8,9 @@ import io.elastickv.embedded.internal.backup.BackupService;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.OncePerInterval;
-import io.elastickv.embedded.internal.node.base.Callbacks;
-import io.elastickv.embedded.internal.node.base.EventDispatcher;
-import io.elastickv.embedded.internal.node.base.InterruptFlag;
-import io.elastickv.embedded.internal.node.base.JumpFilteringClock;
-import io.elastickv.embedded.internal.node.base.MajorityClock;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeLoops;
-import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.Peers;
-import io.elastickv.embedded.internal.node.base.SteadyClock;
 import io.elastickv.embedded.internal.node.base.Utilization;
 import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
 import io.elastickv.embedded.internal.node.control.ControlProtocol;
@@ -70,21 +62,14 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
     private static final long EXPIRY_MILLIS = 100;
     private static final long STATUS_MILLIS = 1000;
     private static final Duration ASK_OTHERS_INTERVAL = Duration.ofMillis(50);
-    private static final long LEAVE_SESSIONS_NANOS = 250_000_000L;
     private static final long REPAIR_MILLIS = 200;
 
-    private final NodeConfig config;
-    private final Lifecycle lifecycle;
     private final @Nullable NodeStorage storage;
     private final NodeChannel channel;
     private final Router router;
     private final NodeServices services;
     private final LocalClusterView view;
-    private final EventDispatcher events;
-    private final NodeThreads threads;
     private final Peers peers;
-    /** The clock that determines when keys expire. */
-    private final MajorityClock clock;
 
     private final NodeLoops loops;
     /** The open replicas by group. */
@@ -114,19 +99,12 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
     private final Closing closing;
 
     private EmbeddedNode(NodeConfig config, @Nullable NodeDirectory directory, @Nullable NodeLog log) {
-        this.config = config;
-        this.lifecycle = new Lifecycle(config.environment(), config.name());
+        super(config, LOG);
+
         this.groups = new LocalGroups(config.environment(), config.name(), shards);
-        this.threads = new NodeThreads(config.environment(), config.name(), groups::areQuiescent);
-        Callbacks callbacks = new Callbacks(config, threads);
 
         this.channel = config.environment().newChannel(ClusterEntry.channel(config, directory, version), this);
-        this.router = new Router(
-                config.environment(),
-                config.name(),
-                channel.rpc(),
-                config.calls().maxOperations(),
-                config.calls().maxOperationBytes());
+        this.router = newRouter(channel.rpc());
         // When the router finds an outdated route, this node sends its status to its peers. The status contains the
         // revision of this node's copy of the catalog (the cluster's metadata). A peer with a newer revision responds,
         // and this node then fetches the missing changes from that peer.
@@ -136,11 +114,9 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
                 broadcastStatusSoon();
             }
         });
-        this.events = new EventDispatcher(callbacks.executor());
-        // The load measurements that decide where shards are placed must not be affected when the system clock is set.
-        SteadyClock steady = new SteadyClock(config.wallMillis(), config.environment()::nanoTime);
+
         this.peers = new Peers(config.name(), steady);
-        this.clock = new MajorityClock(new JumpFilteringClock(config.wallMillis(), steady), steady);
+
         this.loops = new NodeLoops(config, log, clock, channel, callbacks.completing());
         this.leaders = new LeaderTracker(
                 config.name(), router, peers, shards, events, this::membersCommitted, this::broadcastStatusSoon);
@@ -245,32 +221,20 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
      * @throws IllegalStateException if the directory or the port can't be used, or its data can't be read
      */
     public static EmbeddedNode start(NodeConfig config) {
-        try (InterruptFlag ignored = InterruptFlag.aside()) {
-            return open(config);
-        } catch (IllegalStateException e) {
-            throw InterruptFlag.explainStartFailure(config.name(), e);
-        }
+        return launch(config, undo -> {
+            NodeDisk files = NodeDisk.open(config);
+            undo.accept(files::close);
+            return new EmbeddedNode(config, files.directory(), files.log());
+        });
     }
 
-    private static EmbeddedNode open(NodeConfig config) {
-        NodeDisk files = NodeDisk.open(config);
-        EmbeddedNode node;
-        try {
-            node = new EmbeddedNode(config, files.directory(), files.log());
-        } catch (RuntimeException | Error e) {
-            files.close();
-            throw e;
-        }
-        try {
-            node.begin();
-            return node;
-        } catch (RuntimeException | Error e) {
-            node.endOnce();
-            throw e;
-        }
+    @Override
+    protected boolean isIdle() {
+        return groups.areQuiescent();
     }
 
-    private void begin() {
+    @Override
+    protected void begin() {
         loops.start();
         if (storage != null && config.network().probePort() != 0) {
             storage.answerProbe(config.network().probePort());
@@ -456,18 +420,15 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         threads.control(this::broadcastStatus);
     }
 
-    /** Stops serving. Every later request fails with {@code reason}. */
-    private void failNode(String reason) {
-        if (!lifecycle.fail(reason)) {
-            return;
-        }
-        LOG.error("node {} has stopped serving: {}", name(), reason);
+    @Override
+    protected void stopReplicas() {
         entry.stop();
         placement.stopRejoining();
-        router.shutDown("this node has stopped serving: " + reason);
         groups.end();
-        events.fire(new ClusterEvent.NodeFailed(reason));
-        lifecycle.settle();
+    }
+
+    @Override
+    protected void disconnectAfterFailure() {
         if (storage == null
                 ? membership.layout() != null
                 : NodeDirectory.hasCluster(storage.directory().path())) {
@@ -480,11 +441,6 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
     }
 
     // ---- public API
-
-    @Override
-    public String name() {
-        return config.name();
-    }
 
     @Override
     protected NodeServices services() {
@@ -504,11 +460,6 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
     @Override
     public NodeMetrics metrics() {
         return storage == null ? NodeMetrics.NONE : storage.metrics();
-    }
-
-    @Override
-    public CallMetrics callMetrics() {
-        return router.metrics();
     }
 
     @Override
@@ -540,8 +491,8 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         return storage;
     }
 
-    /** Returns the router, which sends operations to local and remote replicas. */
-    Router router() {
+    @Override
+    protected Router router() {
         return router;
     }
 
@@ -566,53 +517,32 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
                 deployment.handOver();
             }
         } finally {
-            endOnce();
+            end();
         }
     }
 
-    private void endOnce() {
-        Lifecycle.State before = lifecycle.close();
-        if (before != Lifecycle.State.CLOSED) {
-            try (InterruptFlag ignored = InterruptFlag.aside()) {
-                end(before);
-            }
-        }
-    }
-
-    private void end(Lifecycle.State before) {
-        if (storage != null) {
-            storage.directory().waitForDescriptors(false);
-        }
-        services.close(before == Lifecycle.State.OPEN);
-        entry.stop();
-        if (before == Lifecycle.State.OPEN) {
-            departure.begin();
-        }
-        backups.close();
-        placement.close();
-        if (before == Lifecycle.State.OPEN) {
-            config.environment().await(router.leaveSessions(LEAVE_SESSIONS_NANOS), LEAVE_SESSIONS_NANOS);
-            groups.handLeadershipsOver(peers::staying);
-        }
-        router.shutDown("the node is closed");
-        if (storage != null) {
-            storage.checkpoints().close();
-        }
-        groups.end();
-        threads.close();
-        if (before == Lifecycle.State.OPEN) {
-            placement.save();
-        }
-        loops.close();
-        backups.awaitEnd();
-        NodeDisk.closeQuietly(channel);
-        if (storage != null) {
-            storage.close();
-        }
-        if (deployment != null) {
-            deployment.close();
-        }
-        LOG.info("node {} is closed", name());
-        lifecycle.settle();
+    @Override
+    protected List<AutoCloseable> closingSteps(boolean serving) {
+        AutoCloseable nothing = () -> {};
+        NodeStorage local = storage;
+        return List.of(
+                local == null ? nothing : () -> local.directory().waitForDescriptors(false),
+                () -> services.close(serving),
+                entry::stop,
+                serving ? departure::begin : nothing,
+                backups,
+                placement,
+                serving ? this::leaveSessions : nothing,
+                serving ? () -> groups.handLeadershipsOver(peers::staying) : nothing,
+                () -> router.shutDown("the node is closed"),
+                local == null ? nothing : local.checkpoints()::close,
+                groups::end,
+                threads,
+                serving ? placement::save : nothing,
+                loops,
+                backups::awaitEnd,
+                channel,
+                local == null ? nothing : local,
+                deployment == null ? nothing : deployment::close);
     }
 }

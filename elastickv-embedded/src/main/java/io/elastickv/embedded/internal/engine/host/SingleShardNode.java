@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.engine.host;
 
-import io.elastickv.api.CallMetrics;
 import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ClusterView;
@@ -17,14 +16,8 @@ import io.elastickv.embedded.internal.node.AbstractNode;
 import io.elastickv.embedded.internal.node.Lifecycle;
 import io.elastickv.embedded.internal.node.NodeServices;
 import io.elastickv.embedded.internal.node.ServiceContext;
-import io.elastickv.embedded.internal.node.base.Callbacks;
-import io.elastickv.embedded.internal.node.base.EventDispatcher;
-import io.elastickv.embedded.internal.node.base.InterruptFlag;
-import io.elastickv.embedded.internal.node.base.JumpFilteringClock;
-import io.elastickv.embedded.internal.node.base.MajorityClock;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
-import io.elastickv.embedded.internal.node.base.SteadyClock;
 import io.elastickv.embedded.internal.node.control.ControlClient;
 import io.elastickv.embedded.internal.node.directory.NodeDisk;
 import io.elastickv.embedded.internal.node.directory.NodeStores;
@@ -34,8 +27,6 @@ import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -60,14 +51,8 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
     private static final Logger LOG = LoggerFactory.getLogger(SingleShardNode.class);
     private static final long POLL_MILLIS = 100;
     private static final long STATUS_MILLIS = 1000;
-    private static final long LEAVE_SESSIONS_NANOS = 250_000_000L;
 
-    private final NodeConfig config;
-    private final Lifecycle lifecycle;
     private final E engine;
-    private final NodeThreads threads;
-    private final EventDispatcher events;
-    private final MajorityClock clock;
     private final EventLoop loop;
     private final Router router;
     private final EngineRoster roster;
@@ -90,23 +75,14 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
      */
     protected SingleShardNode(
             NodeConfig config, BatchingRpc rpc, Function<EngineHost, E> engineFactory, Consumer<AutoCloseable> undo) {
+        super(config, LOG);
         String self = config.name();
-        this.config = config;
-        this.lifecycle = new Lifecycle(config.environment(), self);
-        this.threads = new NodeThreads(config.environment(), self, () -> false);
+
         undo.accept(threads);
-        Callbacks callbacks = new Callbacks(config, threads);
-        this.events = new EventDispatcher(callbacks.executor());
-        SteadyClock steady = new SteadyClock(config.wallMillis(), config.environment()::nanoTime);
-        this.clock = new MajorityClock(new JumpFilteringClock(config.wallMillis(), steady), steady);
+
         this.loop = new EventLoop(
                 "elastickv-" + self + "-loop-0", null, clock, new LoopSurroundings(rpc, callbacks.completing()));
-        this.router = new Router(
-                config.environment(),
-                self,
-                rpc,
-                config.calls().maxOperations(),
-                config.calls().maxOperationBytes());
+        this.router = newRouter(rpc);
         undo.accept(() -> router.shutDown("the node did not start"));
         // A node that cannot store data in this JVM must fail before the engine creates a directory.
         MemoryGuard memory = config.storageless() ? null : GroupStorage.checkedMemory(config);
@@ -148,39 +124,8 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
         this.view = new GroupView(context, control, events, admin, engine, loads, lifecycle::failure);
     }
 
-    /**
-     * Starts a node. Returns as soon as its engine is connected; the cluster may form later.
-     *
-     * @param constructor creates the node from the {@code undo} argument of this class's constructor
-     * @throws IllegalStateException if the directory or the port cannot be used, or the data cannot be read
-     */
-    protected static <N extends SingleShardNode<?>> N launch(
-            NodeConfig config, Function<Consumer<AutoCloseable>, N> constructor) {
-        try (InterruptFlag ignored = InterruptFlag.aside()) {
-            N node = create(constructor);
-            try {
-                node.begin();
-                return node;
-            } catch (RuntimeException | Error e) {
-                node.close();
-                throw e;
-            }
-        } catch (IllegalStateException e) {
-            throw InterruptFlag.explainStartFailure(config.name(), e);
-        }
-    }
-
-    private static <N> N create(Function<Consumer<AutoCloseable>, N> constructor) {
-        Deque<AutoCloseable> created = new ArrayDeque<>();
-        try {
-            return constructor.apply(created::push);
-        } catch (RuntimeException | Error e) {
-            created.forEach(NodeDisk::closeQuietly);
-            throw e;
-        }
-    }
-
-    final void begin() {
+    @Override
+    protected final void begin() {
         loop.start();
         if (storage == null) {
             engine.connect(null);
@@ -253,19 +198,16 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
     }
 
     private void failSoon(String reason) {
-        threads.control(() -> fail(reason));
+        threads.control(() -> failNode(reason));
     }
 
-    /** Stops serving. Every later request fails with {@code reason}. Runs on the control thread. */
-    private void fail(String reason) {
-        if (!lifecycle.fail(reason)) {
-            return;
-        }
-        LOG.error("node {} has stopped serving: {}", name(), reason);
-        router.shutDown("this node has stopped serving: " + reason);
+    @Override
+    protected final void stopReplicas() {
         withStorage(local -> local.shard.stop());
-        events.fire(new ClusterEvent.NodeFailed(reason));
-        lifecycle.settle();
+    }
+
+    @Override
+    protected final void disconnectAfterFailure() {
         // Disconnect, so that the other nodes treat this node as down and elect another leader at once.
         NodeDisk.closeQuietly(engine::disconnect);
     }
@@ -273,13 +215,13 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
     // ---- public API
 
     @Override
-    public String name() {
-        return config.name();
+    protected NodeServices services() {
+        return services;
     }
 
     @Override
-    protected NodeServices services() {
-        return services;
+    protected final Router router() {
+        return router;
     }
 
     @Override
@@ -295,11 +237,6 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
     @Override
     public NodeMetrics metrics() {
         return storage == null ? NodeMetrics.NONE : storage.metrics();
-    }
-
-    @Override
-    public CallMetrics callMetrics() {
-        return router.metrics();
     }
 
     @Override
@@ -336,18 +273,18 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
 
     @Override
     public void close() {
-        Lifecycle.State before = lifecycle.close();
-        if (before == Lifecycle.State.CLOSED) {
-            return;
-        }
-        boolean serving = before == Lifecycle.State.OPEN;
-        List<AutoCloseable> steps = List.of(
+        end();
+    }
+
+    @Override
+    protected final List<AutoCloseable> closingSteps(boolean serving) {
+        return List.of(
                 () -> withStorage(local -> local.directory.waitForDescriptors(false)),
                 () -> services.close(serving),
                 services.backups(),
                 () -> leave(serving),
                 () -> router.shutDown("the node is closed"),
-                () -> withStorage(local -> local.shard.stop()),
+                this::stopReplicas,
                 // Disconnecting also stops the Raft protocol. From then on, the protocol must not write to the
                 // log or the state, which the later steps close.
                 engine::disconnect,
@@ -355,20 +292,12 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
                 loop,
                 services.backups()::awaitEnd,
                 () -> withStorage(GroupStorage::close));
-        // A step that fails must not keep the later steps from releasing the port and the directory.
-        for (AutoCloseable step : steps) {
-            try (InterruptFlag ignored = InterruptFlag.aside()) {
-                NodeDisk.closeQuietly(step);
-            }
-        }
-        LOG.info("node {} is closed", name());
-        lifecycle.settle();
     }
 
     /** Ends this node's client sessions, and gives up the leadership. Both steps need a leader. */
     private void leave(boolean serving) {
         if (serving && engine.status().leader() != null) {
-            config.environment().await(router.leaveSessions(LEAVE_SESSIONS_NANOS), LEAVE_SESSIONS_NANOS);
+            leaveSessions();
             withStorage(local -> local.handOver(roster));
         }
     }
