@@ -4,6 +4,7 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeEnvironment;
 import io.elastickv.embedded.internal.node.disposable.RecordLookups;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +19,7 @@ final class DeploymentSettings {
     boolean disposable;
 
     @Nullable
-    MeetingPlace meetingPlace;
+    MeetingStore meetingPlace;
 
     @Nullable
     Duration backupInterval;
@@ -89,7 +90,7 @@ final class DeploymentSettings {
     NetworkSettings connect(NetworkSettings configured, boolean storageless, @Nullable String secret) {
         NetworkSettings network = configured.copy();
         if (meetingPlace != null && storageless && !network.hasContacts()) {
-            network.discovery = RecordLookups.discovery(environment, meetingPlace);
+            network.discovery = RecordLookups.discovery(environment, meetingPlace)::read;
         }
         if (secret != null) {
             network.tls = Tls.of(Tls.sharedSecret(secret));

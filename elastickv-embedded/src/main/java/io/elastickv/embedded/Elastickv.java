@@ -10,7 +10,9 @@ import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeEnvironment;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
+import io.elastickv.embedded.internal.raft.log.SyncMode;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.nio.file.Path;
@@ -405,7 +407,7 @@ public final class Elastickv {
      * @return this builder
      */
     public Elastickv meetingPlace(MeetingPlace place) {
-        deployment.meetingPlace = Objects.requireNonNull(place, "meetingPlace");
+        deployment.meetingPlace = MeetingStores.of(Objects.requireNonNull(place, "meetingPlace"));
         return this;
     }
 
@@ -930,13 +932,17 @@ public final class Elastickv {
         SettingChecks.between("watchHistoryMaxAge", watchHistoryMaxAge, Duration.ofSeconds(1), Duration.ofDays(365));
         SettingChecks.between("electionTimeout", electionTimeout, Duration.ofMillis(100), Duration.ofMinutes(1));
         String secret = deployment.generatedSecret();
+        NodeConfig.Network checked =
+                deployment.connect(network, storageless, secret).check(directory);
+        StorageEngine engine = engine(nodeName);
         return new NodeConfig(
                 nodeName,
-                deployment.connect(network, storageless, secret).check(directory),
+                checked,
                 new NodeConfig.Storage(
                                 directory,
-                                durability,
-                                engine(nodeName),
+                                SyncMode.valueOf(durability.name()),
+                                engine == StorageEngine.OFF_HEAP ? StorageKind.OFF_HEAP : StorageKind.HEAP,
+                                engine == StorageEngine.DISK,
                                 memoryLimit,
                                 acceptMemoryLoss,
                                 segmentBytes,
@@ -952,7 +958,13 @@ public final class Elastickv {
                         MemoryLimits.pendingBytes(nodeName, maxPendingBytes),
                         callbackExecutor),
                 new NodeConfig.Placement(
-                        zone, shards, replicationFactor, replaceAfter.toMillis(), spreading, driving, scaling),
+                        zone,
+                        shards,
+                        replicationFactor,
+                        replaceAfter.toMillis(),
+                        spreading == LoadSpreading.WHEN_UNEVEN,
+                        driving,
+                        scaling),
                 deployment.config(storageless, secret),
                 deployment.environment,
                 wallMillis);

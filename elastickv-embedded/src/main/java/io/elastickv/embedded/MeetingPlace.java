@@ -42,7 +42,7 @@ public interface MeetingPlace {
      * @throws IllegalArgumentException if the path is empty or contains an unresolved placeholder
      */
     static MeetingPlace directory(Path directory) {
-        return new DirectoryMeetingPlace(directory);
+        return new MeetingStores.BuiltIn(new DirectoryMeetingPlace(directory));
     }
 
     /**
@@ -72,7 +72,7 @@ public interface MeetingPlace {
      * @throws IllegalArgumentException if the name is blank, is too long, or contains an unresolved placeholder
      */
     static MeetingPlace jdbc(DataSource dataSource, String clusterName) {
-        return new JdbcMeetingPlace(dataSource, clusterName);
+        return new MeetingStores.BuiltIn(new JdbcMeetingPlace(dataSource, clusterName));
     }
 
     /**

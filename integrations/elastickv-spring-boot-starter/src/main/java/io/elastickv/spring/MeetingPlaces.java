@@ -2,6 +2,7 @@ package io.elastickv.spring;
 
 import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.meeting.JdbcMeetingPlace;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import io.elastickv.s3.S3MeetingPlace;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -49,7 +50,7 @@ final class MeetingPlaces implements DisposableBean {
         }
         if (location.isEmpty()) {
             Optional<MeetingPlace> bean = use(MeetingPlace.class);
-            if (bean.filter(JdbcMeetingPlace.class::isInstance).isPresent()) {
+            if (bean.orElse(null) instanceof MeetingStore.Holder holder && holder.store() instanceof JdbcMeetingPlace) {
                 DatabaseInitializers.run(beans);
             }
             return bean;

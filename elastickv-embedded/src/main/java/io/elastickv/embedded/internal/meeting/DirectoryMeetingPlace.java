@@ -1,9 +1,9 @@
 package io.elastickv.embedded.internal.meeting;
 
-import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.shared.ConfiguredPaths;
 import io.elastickv.embedded.internal.shared.MeetingPlaceInput;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** A meeting place in a shared directory. A stream is a file, which gets its final name when it is complete. */
-public final class DirectoryMeetingPlace implements MeetingPlace {
+public final class DirectoryMeetingPlace implements MeetingStore {
 
     /** No stream's name contains an underscore. */
     private static final String PARTIAL = "_partial";

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.meeting;
 
-import io.elastickv.embedded.MeetingPlace.Entry;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.shared.MeetingPlaceInput;
+import io.elastickv.embedded.internal.shared.MeetingStore.Entry;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

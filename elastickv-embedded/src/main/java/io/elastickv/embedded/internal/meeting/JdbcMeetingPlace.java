@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.meeting;
 
-import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.shared.MeetingPlaceInput;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import io.elastickv.embedded.internal.shared.Placeholders;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * A meeting place in two tables. A record is a row with a random version. A stream is a series of numbered chunks, and
  * each chunk states the length of the whole stream, so that a reader notices a missing chunk.
  */
-public final class JdbcMeetingPlace implements MeetingPlace {
+public final class JdbcMeetingPlace implements MeetingStore {
 
     /** Escaping can double this size. The result is still well below 4 MiB, the packet limit of MySQL 5.7. */
     private static final int CHUNK_BYTES = 500_000;

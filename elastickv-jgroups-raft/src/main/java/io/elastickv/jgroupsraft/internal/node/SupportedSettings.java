@@ -1,8 +1,8 @@
 package io.elastickv.jgroupsraft.internal.node;
 
-import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
+import io.elastickv.embedded.internal.raft.log.SyncMode;
 import io.elastickv.jgroupsraft.internal.log.EngineDirectory;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,7 +71,7 @@ final class SupportedSettings {
             ignored.add("replicationFactor = " + factor
                     + " has no effect: the jgroups-raft engine keeps a replica on each member");
         }
-        if (config.storage().durability() == Durability.MEMORY) {
+        if (config.storage().durability() == SyncMode.MEMORY) {
             ignored.add("durability = MEMORY has no effect: the jgroups-raft engine syncs every write to disk");
         }
         if (config.consensus().leaseReads()) {

@@ -2,14 +2,12 @@ package io.elastickv.embedded.internal.node.base;
 
 import io.elastickv.api.NodeProvisioner;
 import io.elastickv.api.ScalingPolicy;
-import io.elastickv.embedded.Durability;
-import io.elastickv.embedded.LoadSpreading;
-import io.elastickv.embedded.MeetingPlace;
-import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.internal.placement.catalog.CatalogStore;
 import io.elastickv.embedded.internal.placement.driver.DriverSettings;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
+import io.elastickv.embedded.internal.raft.log.SyncMode;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import io.elastickv.embedded.internal.storage.DiskSpace;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
@@ -86,6 +84,7 @@ public record NodeConfig(
      * @param dataDirectory the data directory, or null if the node is storage-less
      * @param durability how durable a write must be before it is acknowledged
      * @param engine the engine that keeps values in memory
+     * @param onDisk whether the shards' entries are on disk instead
      * @param memoryLimit the number of bytes that the process may use, or null to use the system's limit
      * @param acceptMemoryLoss whether the node continues even if acknowledged writes may have been lost. Writes that
      *     were only in memory are lost when the machine crashes
@@ -96,8 +95,9 @@ public record NodeConfig(
      */
     public record Storage(
             @Nullable Path dataDirectory,
-            Durability durability,
-            StorageEngine engine,
+            SyncMode durability,
+            StorageKind engine,
+            boolean onDisk,
             @Nullable Long memoryLimit,
             boolean acceptMemoryLoss,
             long segmentBytes,
@@ -109,7 +109,7 @@ public record NodeConfig(
          * Returns these settings with the default sizes of the log fitted to the disk storage's reserve of free space.
          */
         public Storage fittedToDisk() {
-            if (engine != StorageEngine.DISK || dataDirectory == null) {
+            if (!onDisk || dataDirectory == null) {
                 return this;
             }
             DiskSpace disk = DiskSpace.of(dataDirectory);
@@ -124,6 +124,7 @@ public record NodeConfig(
                     dataDirectory,
                     durability,
                     engine,
+                    onDisk,
                     memoryLimit,
                     acceptMemoryLoss,
                     segmentBytes == NodeLogOptions.DEFAULT_SEGMENT_BYTES ? disk.scale(segmentBytes) : segmentBytes,
@@ -164,7 +165,7 @@ public record NodeConfig(
      * @param shards the initial number of shards of a cluster that this node forms
      * @param replicationFactor the number of replicas of each shard
      * @param graceMillis how long a node may be unreachable before its replicas are replaced, in milliseconds
-     * @param spreading determines when load is spread over the nodes
+     * @param spreadsWhenUneven whether load is spread even if no node is saturated
      * @param driving the settings of the placement driver, which splits, merges and moves shards. This node runs the
      *     driver while it leads the catalog (the Raft group for cluster metadata)
      * @param scaling the autoscaling settings, or null if autoscaling is off
@@ -174,7 +175,7 @@ public record NodeConfig(
             int shards,
             int replicationFactor,
             long graceMillis,
-            LoadSpreading spreading,
+            boolean spreadsWhenUneven,
             Driving driving,
             @Nullable Scaling scaling) {}
 
@@ -191,7 +192,7 @@ public record NodeConfig(
      */
     public record Deployment(
             boolean disposable,
-            @Nullable MeetingPlace meetingPlace,
+            @Nullable MeetingStore meetingPlace,
             Duration backupInterval,
             int retainedBackups,
             boolean acceptsLoss,
@@ -256,10 +257,9 @@ public record NodeConfig(
                 .driving
                 .settings()
                 .with(
-                        switch (placement.spreading) {
-                            case WHEN_SATURATED -> planning;
-                            case WHEN_UNEVEN -> planning.with(planning.balance().whateverIsInUse());
-                        });
+                        placement.spreadsWhenUneven
+                                ? planning.with(planning.balance().whateverIsInUse())
+                                : planning);
     }
 
     /** Returns how long this node may be unreachable before it is replaced, or 0 if the node is not disposable. */
@@ -277,13 +277,13 @@ public record NodeConfig(
         return storage.dataDirectory == null;
     }
 
-    /** Returns the configured engine as a constant of the storage package's enum. */
+    /** Returns the engine that keeps values in memory. */
     public StorageKind engine() {
-        return storage.engine == StorageEngine.OFF_HEAP ? StorageKind.OFF_HEAP : StorageKind.HEAP;
+        return storage.engine;
     }
 
     /** Returns whether the shards' entries are on disk. {@link #engine} then applies only to the catalog. */
     public boolean storesOnDisk() {
-        return storage.engine == StorageEngine.DISK;
+        return storage.onDisk;
     }
 }

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
-import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
@@ -22,6 +21,7 @@ import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.StateCapture;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -54,7 +54,7 @@ public final class ShardWarmUp {
     /** The slots at which to split. */
     private static final int[] CUTS = {10_923, 7_282, 4_855};
 
-    private static final Set<StorageEngine> STARTED = ConcurrentHashMap.newKeySet();
+    private static final Set<StorageKind> STARTED = ConcurrentHashMap.newKeySet();
 
     private ShardWarmUp() {}
 

@@ -5,7 +5,6 @@ import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.raft.log.LogException;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
-import io.elastickv.embedded.internal.raft.log.SyncMode;
 import io.elastickv.embedded.internal.storage.DiskStorage;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import io.elastickv.embedded.internal.transport.PeerAddress;
@@ -57,8 +56,7 @@ public record NodeDisk(
                     config.environment()
                             .openLog(NodeLogOptions.of(directory.wal(), config.name())
                                     .withFiles(directory.logFiles())
-                                    .withDurability(SyncMode.valueOf(
-                                            config.storage().durability().name()))
+                                    .withDurability(config.storage().durability())
                                     .withSegmentBytes(config.storage().segmentBytes())));
         } catch (LogException e) {
             closeQuietly(directory);

@@ -1,10 +1,10 @@
 package io.elastickv.embedded.internal.node.disposable;
 
-import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.node.membership.Membership;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -24,7 +24,7 @@ public final class EndWatch {
 
     /** Starts to read the record whenever the node reaches no member. Does nothing on other kinds of nodes. */
     public static void begin(NodeContext context, Membership membership, Consumer<String> fail) {
-        MeetingPlace place = context.config().deployment().meetingPlace();
+        MeetingStore place = context.config().deployment().meetingPlace();
         if (place == null || !context.config().storageless()) {
             return;
         }

@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.node.disposable;
 
-import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.files.DirectoryLock;
 import io.elastickv.embedded.internal.node.base.NodeEnvironment;
@@ -8,6 +7,7 @@ import io.elastickv.embedded.internal.node.directory.DataDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.State;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -32,7 +32,7 @@ public final class InstanceDirectory {
     /** The longest time that a starting node is assumed to need from creating its directory to locking it. */
     private static final Duration LONGEST_START = Duration.ofHours(1);
 
-    private final @Nullable MeetingPlace place;
+    private final @Nullable MeetingStore place;
     private final Environment environment;
 
     /** Whether to wait for the meeting place. A configured directory can be used without an answer. */
@@ -42,7 +42,7 @@ public final class InstanceDirectory {
     private @Nullable IOException unavailable;
     private @Nullable ClusterRecord record;
 
-    private InstanceDirectory(Environment environment, @Nullable MeetingPlace place) {
+    private InstanceDirectory(Environment environment, @Nullable MeetingStore place) {
         this.environment = environment;
         this.place = place;
     }
@@ -58,7 +58,7 @@ public final class InstanceDirectory {
             NodeEnvironment environment,
             @Nullable Path configured,
             @Nullable String name,
-            @Nullable MeetingPlace place) {
+            @Nullable MeetingStore place) {
         InstanceDirectory choice = new InstanceDirectory(environment, place);
         try {
             Path directory = configured == null

@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.node.disposable;
 
 import io.elastickv.api.MemoryInfo;
-import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.OncePerInterval;
@@ -11,6 +10,7 @@ import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -62,7 +62,7 @@ public final class NodeDeployment {
         this.startMillis = config.wallMillis().getAsLong();
         LifecycleContext context =
                 new LifecycleContext(node, settings, config.environment(), config.wallMillis(), jobs);
-        MeetingPlace place = settings.meetingPlace();
+        MeetingStore place = settings.meetingPlace();
         NodeConfig.Contacts contacts = config.network().contacts();
         RecordStore records = place == null
                 ? null

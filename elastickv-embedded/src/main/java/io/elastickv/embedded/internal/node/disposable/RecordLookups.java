@@ -1,11 +1,11 @@
 package io.elastickv.embedded.internal.node.disposable;
 
-import io.elastickv.embedded.Discovery;
-import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.meeting.JdbcMeetingPlace;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
+import java.util.List;
 import java.util.function.Consumer;
 
 /** Reads the meeting place for a node that is not running yet, or that stores no data. The methods block. */
@@ -15,6 +15,11 @@ public final class RecordLookups {
     private static final long CHECK_NANOS = 5_000_000_000L;
     private static final int SECRET_BYTES = 32;
 
+    /** Reads the members' addresses. */
+    public interface Addresses {
+        List<String> read() throws IOException;
+    }
+
     private RecordLookups() {}
 
     /**
@@ -23,7 +28,7 @@ public final class RecordLookups {
      *
      * @throws IllegalArgumentException if the database product is not supported
      */
-    public static void checkSupported(Environment environment, MeetingPlace place) {
+    public static void checkSupported(Environment environment, MeetingStore place) {
         if (place instanceof JdbcMeetingPlace database) {
             try {
                 RecordStore.standalone(environment, place)
@@ -38,7 +43,7 @@ public final class RecordLookups {
     }
 
     /** Returns a source of the members' addresses. */
-    public static Discovery discovery(Environment environment, MeetingPlace place) {
+    public static Addresses discovery(Environment environment, MeetingStore place) {
         RecordStore records = RecordStore.standalone(environment, place);
         return () -> records.read().members().stream()
                 .map(ClusterRecord.Instance::address)
@@ -50,7 +55,7 @@ public final class RecordLookups {
      *
      * @throws IllegalStateException if the meeting place stays unavailable
      */
-    public static String sharedSecret(Environment environment, MeetingPlace place) {
+    public static String sharedSecret(Environment environment, MeetingStore place) {
         String secret = environment.randomHex(SECRET_BYTES);
         try {
             return patiently(environment, place, record -> {
@@ -67,7 +72,7 @@ public final class RecordLookups {
     }
 
     /** Changes the record, and waits for a while if the meeting place is unavailable. */
-    static ClusterRecord patiently(Environment environment, MeetingPlace place, Consumer<ClusterRecord> change)
+    static ClusterRecord patiently(Environment environment, MeetingStore place, Consumer<ClusterRecord> change)
             throws IOException {
         RecordStore records = RecordStore.standalone(environment, place);
         long deadlineNanos = environment.nanoTime() + PATIENCE_NANOS;

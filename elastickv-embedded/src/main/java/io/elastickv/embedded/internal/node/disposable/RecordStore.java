@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.node.disposable;
 
-import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.List;
@@ -39,7 +39,7 @@ final class RecordStore {
         void inspect(ClusterRecord known, ClusterRecord found) throws IOException;
     }
 
-    private final MeetingPlace place;
+    private final MeetingStore place;
     private final Executor executor;
     private final Environment environment;
     private final LongSupplier wallMillis;
@@ -60,7 +60,7 @@ final class RecordStore {
      * @param writer a word that no other process uses
      */
     RecordStore(
-            MeetingPlace place, Executor executor, Environment environment, LongSupplier wallMillis, String writer) {
+            MeetingStore place, Executor executor, Environment environment, LongSupplier wallMillis, String writer) {
         this.place = place;
         this.executor = executor;
         this.environment = environment;
@@ -69,7 +69,7 @@ final class RecordStore {
     }
 
     /** Returns a store for use outside a running node. */
-    static RecordStore standalone(Environment environment, MeetingPlace place) {
+    static RecordStore standalone(Environment environment, MeetingStore place) {
         return new RecordStore(
                 place,
                 task -> environment.startThread("elastickv-meeting-place", task),
@@ -78,7 +78,7 @@ final class RecordStore {
                 environment.randomHex(16));
     }
 
-    MeetingPlace place() {
+    MeetingStore place() {
         return place;
     }
 
@@ -104,7 +104,7 @@ final class RecordStore {
     ClusterRecord update(Consumer<ClusterRecord> change) throws IOException {
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             ClusterRecord known = newest;
-            MeetingPlace.Entry entry = call(() -> place.read(NAME)).orElse(null);
+            MeetingStore.Entry entry = call(() -> place.read(NAME)).orElse(null);
             ClusterRecord record = entry == null ? new ClusterRecord() : ClusterRecord.parse(entry.text());
             List<String> before = record.content();
             inspection.inspect(known, record);

@@ -1,9 +1,8 @@
 package io.elastickv.embedded.internal.node.base;
 
-import io.elastickv.embedded.Durability;
-import io.elastickv.embedded.LoadSpreading;
-import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.raft.log.SyncMode;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.nio.file.Path;
@@ -18,12 +17,12 @@ public final class NodeConfigs {
     /**
      * Returns the configuration of a single-node cluster with its data in {@code directory} and no placement driver.
      */
-    public static NodeConfig of(String name, Path directory, StorageEngine storage) {
+    public static NodeConfig of(String name, Path directory, StorageKind storage) {
         return of(name, directory, storage, false);
     }
 
-    /** Like {@link #of(String, Path, StorageEngine)}, but the operator may have accepted data loss. */
-    public static NodeConfig of(String name, Path directory, StorageEngine storage, boolean acceptMemoryLoss) {
+    /** Like {@link #of(String, Path, StorageKind)}, but the operator may have accepted data loss. */
+    public static NodeConfig of(String name, Path directory, StorageKind storage, boolean acceptMemoryLoss) {
         return new NodeConfig(
                 name,
                 new NodeConfig.Network(
@@ -35,8 +34,9 @@ public final class NodeConfigs {
                         LinkFilter.OPEN),
                 new NodeConfig.Storage(
                         directory,
-                        Durability.FSYNC,
+                        SyncMode.FSYNC,
                         storage,
+                        false,
                         null,
                         acceptMemoryLoss,
                         1 << 20,
@@ -45,7 +45,7 @@ public final class NodeConfigs {
                         Duration.ofHours(1)),
                 new NodeConfig.Consensus(Duration.ofSeconds(1), false, 1, ClusterVersion.CURRENT),
                 new NodeConfig.Calls(Duration.ofSeconds(1), 10, 1_000, null),
-                new NodeConfig.Placement("", 1, 1, 1_000, LoadSpreading.WHEN_SATURATED, NodeConfig.Driving.OFF, null),
+                new NodeConfig.Placement("", 1, 1, 1_000, false, NodeConfig.Driving.OFF, null),
                 NodeConfig.Deployment.DEFAULT,
                 NodeEnvironment.REAL,
                 System::currentTimeMillis);

@@ -3,9 +3,9 @@ package io.elastickv.embedded.internal.node.control;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeConfigs;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,7 @@ class ShardWarmUpTest {
      */
     @ParameterizedTest
     @EnumSource
-    void theWarmUpReadsEveryKeyThatItHasWritten(StorageEngine storage, @TempDir Path directory) {
+    void theWarmUpReadsEveryKeyThatItHasWritten(StorageKind storage, @TempDir Path directory) {
         NodeConfig config = NodeConfigs.of("n1", directory, storage);
         assertThat(ShardWarmUp.rehearse(config)).isEqualTo(1_500);
     }

@@ -3,10 +3,11 @@ package io.elastickv.embedded.internal.node.disposable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.meeting.DirectoryMeetingPlace;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -24,9 +25,9 @@ class BackupRotationTest {
 
     @Test
     void aFinalBackupCountsOnlyIfItIsReadBackUnchanged(@TempDir Path root) throws IOException {
-        MeetingPlace place = MeetingPlace.directory(root);
+        MeetingStore place = new DirectoryMeetingPlace(root);
         RecordStore records =
-                RecordStore.standalone(Environment.SYSTEM, Stubs.of(MeetingPlace.class, (proxy, method, arguments) -> {
+                RecordStore.standalone(Environment.SYSTEM, Stubs.of(MeetingStore.class, (proxy, method, arguments) -> {
                     if (corrupts && method.getName().equals("writeStream")) {
                         byte[] bytes = ((InputStream) arguments[1]).readAllBytes();
                         bytes[0] ^= 1;

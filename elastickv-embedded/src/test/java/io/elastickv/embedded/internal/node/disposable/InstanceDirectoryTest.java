@@ -3,13 +3,14 @@ package io.elastickv.embedded.internal.node.disposable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.meeting.DirectoryMeetingPlace;
 import io.elastickv.embedded.internal.node.base.NodeEnvironment;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,14 +28,14 @@ class InstanceDirectoryTest {
     @TempDir
     Path root;
 
-    private MeetingPlace place;
+    private MeetingStore place;
     private Path left;
     private Member crashed;
     private ClusterLayout layout;
 
     @BeforeEach
     void leaveADirectoryBehind() throws IOException {
-        place = MeetingPlace.directory(root.resolve("meeting"));
+        place = new DirectoryMeetingPlace(root.resolve("meeting"));
         left = choose(place);
         try (NodeDirectory directory = NodeDirectory.open(Environment.SYSTEM, left, "a")) {
             crashed = new Member("a", "127.0.0.1", 1, directory.nodeId());
@@ -47,7 +48,7 @@ class InstanceDirectoryTest {
         });
     }
 
-    private Path choose(MeetingPlace through) {
+    private Path choose(MeetingStore through) {
         return InstanceDirectory.choose(
                 new NodeEnvironment() {
                     @Override
@@ -64,7 +65,7 @@ class InstanceDirectoryTest {
     void anOldDirectoryOfAnotherClusterIsKept() throws IOException {
         Files.setLastModifiedTime(left, FileTime.fromMillis(0));
 
-        assertThat(choose(MeetingPlace.directory(root.resolve("other")))).isNotEqualTo(left);
+        assertThat(choose(new DirectoryMeetingPlace(root.resolve("other")))).isNotEqualTo(left);
         assertThat(left.resolve("layout")).exists();
     }
 
@@ -102,7 +103,7 @@ class InstanceDirectoryTest {
     @Test
     void aStartWaitsForTheMeetingPlaceAndResumesTheDirectory() {
         AtomicInteger calls = new AtomicInteger();
-        MeetingPlace late = Stubs.of(MeetingPlace.class, (proxy, method, arguments) -> {
+        MeetingStore late = Stubs.of(MeetingStore.class, (proxy, method, arguments) -> {
             if (calls.getAndIncrement() == 0) {
                 throw new IOException("down");
             }
@@ -115,7 +116,7 @@ class InstanceDirectoryTest {
     @Test
     void aStartFailsIfTheMeetingPlaceNeverAnswers() {
         Thread starter = Thread.currentThread();
-        MeetingPlace down = Stubs.of(MeetingPlace.class, (proxy, method, arguments) -> {
+        MeetingStore down = Stubs.of(MeetingStore.class, (proxy, method, arguments) -> {
             starter.interrupt(); // Ends the wait early.
             throw new IOException("down");
         });

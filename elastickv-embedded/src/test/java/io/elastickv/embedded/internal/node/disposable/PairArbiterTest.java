@@ -2,8 +2,8 @@ package io.elastickv.embedded.internal.node.disposable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.meeting.DirectoryMeetingPlace;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
@@ -44,7 +44,7 @@ class PairArbiterTest extends Environment {
 
     @BeforeEach
     void startCluster(@TempDir Path root) throws IOException {
-        records = RecordStore.standalone(Environment.SYSTEM, MeetingPlace.directory(root));
+        records = RecordStore.standalone(Environment.SYSTEM, new DirectoryMeetingPlace(root));
         records.update(record -> {
             record.start("cluster");
             record.instances.put(SELF.id(), SELF);

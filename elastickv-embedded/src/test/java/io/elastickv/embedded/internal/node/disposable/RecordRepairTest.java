@@ -3,14 +3,15 @@ package io.elastickv.embedded.internal.node.disposable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.meeting.DirectoryMeetingPlace;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Backup;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.State;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
 import io.elastickv.embedded.internal.raft.core.model.Pair;
+import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,14 +30,14 @@ class RecordRepairTest extends Environment {
     private static final Backup YESTERDAY = new Backup("backup-1", 1);
     private static final Backup TODAY = new Backup("backup-2", 2);
 
-    private MeetingPlace place;
+    private MeetingStore place;
     private RecordStore records;
     private String cluster = "today";
     private long nanos;
 
     @BeforeEach
     void startCluster(@TempDir Path root) throws IOException {
-        place = MeetingPlace.directory(root);
+        place = new DirectoryMeetingPlace(root);
         place.writeStream(YESTERDAY.name(), new ByteArrayInputStream(new byte[0]), 0);
         records = RecordStore.standalone(Environment.SYSTEM, place);
         LocalNode node = Stubs.of(LocalNode.class, (proxy, method, arguments) -> switch (method.getName()) {

@@ -2,8 +2,8 @@ package io.elastickv.embedded.internal.node.disposable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elastickv.embedded.MeetingPlace;
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.meeting.DirectoryMeetingPlace;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
 import java.io.IOException;
@@ -22,7 +22,7 @@ class RollCallTest {
 
     @Test
     void theNextProcessContinuesTheRollCallOfAProcessThatHasCrashed(@TempDir Path root) throws IOException {
-        RecordStore records = RecordStore.standalone(Environment.SYSTEM, MeetingPlace.directory(root));
+        RecordStore records = RecordStore.standalone(Environment.SYSTEM, new DirectoryMeetingPlace(root));
         NodeView alone = new NodeView("", false, Map.of(), Set.of(), Map.of(), Set.of(), false, true);
         Instance crashed = new Instance("1", "crashed", "host:1", true, true);
         records.update(record -> record.instances.put(crashed.id(), crashed));
@@ -44,7 +44,7 @@ class RollCallTest {
 
     @Test
     void noProgressIsHandedOnWhileAMemberIsReachableButCannotAnswer(@TempDir Path root) throws IOException {
-        RecordStore records = RecordStore.standalone(Environment.SYSTEM, MeetingPlace.directory(root));
+        RecordStore records = RecordStore.standalone(Environment.SYSTEM, new DirectoryMeetingPlace(root));
         NodeView connected = new NodeView("", false, Map.of(), Set.of(), Map.of(), Set.of("blind"), false, true);
         records.update(record -> {
             record.instances.put("1", new Instance("1", "blind", "host:1", true, true));

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.api.SlotRange;
-import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
@@ -38,6 +37,7 @@ import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ServiceGate;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
 import io.elastickv.embedded.internal.transport.ChannelListener;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
@@ -96,7 +96,7 @@ final class LocalReplicasTest {
         layout = new ClusterLayout(List.of(new Member(SELF, "127.0.0.1", 1, directory.nodeId())), 1, 1);
         alone = Configuration.of(
                 List.of(MemberId.of(SELF, ReplicaKey.initial(directory.nodeId()).text())));
-        NodeConfig config = NodeConfigs.of(SELF, path, StorageEngine.HEAP, /* acceptMemoryLoss= */ true);
+        NodeConfig config = NodeConfigs.of(SELF, path, StorageKind.HEAP, /* acceptMemoryLoss= */ true);
         log = NodeLog.open(NodeLogOptions.of(directory.wal(), SELF));
         threads = new NodeThreads(Environment.SYSTEM, SELF, () -> false);
         ClusterChannel channel = new ClusterChannel(

@@ -1,0 +1,33 @@
+package io.elastickv.embedded.internal.shared;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A meeting place as the layers see it. The methods have the contract of the public interface {@code MeetingPlace},
+ * which belongs to the builder's package and is therefore above the layers.
+ */
+public interface MeetingStore {
+    /** A record with the version by which the store recognizes it. */
+    record Entry(String text, String version) {}
+
+    /** A public meeting place that only wraps a built-in store. */
+    interface Holder {
+        MeetingStore store();
+    }
+
+    Optional<Entry> read(String name) throws IOException;
+
+    boolean compareAndSet(String name, @Nullable Entry expected, String text) throws IOException;
+
+    void writeStream(String name, InputStream data, long length) throws IOException;
+
+    InputStream readStream(String name) throws IOException;
+
+    List<String> streams() throws IOException;
+
+    void deleteStream(String name) throws IOException;
+}
