@@ -1,7 +1,6 @@
 package io.elastickv.lua.internal.compiler;
 
 import io.elastickv.lua.internal.compiler.Operand.Kind;
-import io.elastickv.lua.internal.vm.Instruction;
 import io.elastickv.lua.internal.vm.Op;
 import io.elastickv.lua.internal.vm.Origin;
 import java.util.Map;
@@ -102,14 +101,14 @@ final class ExpressionParser {
     private Operand binary(Binary binary, Origin left) {
         Op op = binary.op();
         if (op == Op.AND || op == Op.OR) {
-            Instruction shortCircuit = out().emit(op, 0, -1);
+            DraftInstruction shortCircuit = out().emit(op, 0, -1);
             out().push(expression(binary.precedence()));
             out().land(shortCircuit);
             return Operand.PUSHED;
         }
         boolean rightAssociative = op == Op.CONCAT || op == Op.POWER;
         Operand right = expression(binary.precedence() - (rightAssociative ? 1 : 0));
-        Instruction chain = right.instruction();
+        DraftInstruction chain = right.instruction();
         if (op == Op.CONCAT && chain != null && chain.op == Op.CONCAT) {
             // One instruction joins a whole chain of operands, so that no intermediate strings are created.
             Origin[] origins = new Origin[++chain.a];
@@ -223,7 +222,7 @@ final class ExpressionParser {
             }
             lexer.expectClosing(")", "(", line);
         }
-        Instruction call = out().emit(Op.CALL, slot, slot + 1 - out().height, callee);
+        DraftInstruction call = out().emit(Op.CALL, slot, slot + 1 - out().height, callee);
         call.line = line;
         return new Operand(Kind.CALL, slot, null, null, call);
     }
@@ -231,7 +230,7 @@ final class ExpressionParser {
     private void table() {
         int line = lexer.line();
         int slot = out().height;
-        Instruction creation = out().emit(Op.NEW_TABLE, 0, 1);
+        DraftInstruction creation = out().emit(Op.NEW_TABLE, 0, 1);
         lexer.advance();
         int stored = 0;
         boolean more = !lexer.at("}");

@@ -22,11 +22,11 @@ final class FunctionBuilder {
     int height;
 
     /** The jumps that leave the innermost loop, or null outside of loops. */
-    List<Instruction> breaks;
+    List<DraftInstruction> breaks;
 
     private final Lexer lexer;
     private final int firstLine;
-    private final List<Instruction> code = new ArrayList<>();
+    private final List<DraftInstruction> code = new ArrayList<>();
     private final List<String> locals = new ArrayList<>();
     private final List<Integer> captures = new ArrayList<>();
     private int maxHeight;
@@ -55,9 +55,14 @@ final class FunctionBuilder {
 
     Prototype finish() {
         emit(Op.RETURN, height, 0);
+        Instruction[] instructions = new Instruction[code.size()];
+        for (int i = 0; i < instructions.length; i++) {
+            // Drops each draft at once, because the script's memory limit counts only one object per instruction.
+            instructions[i] = code.set(i, null).finish();
+        }
         return new Prototype(
                 lexer.chunk(),
-                code.toArray(new Instruction[0]),
+                instructions,
                 parameters,
                 variadic,
                 variadic && !usesVarargs && enclosing != null,
@@ -66,9 +71,9 @@ final class FunctionBuilder {
     }
 
     /** Appends an instruction that changes the height of the stack by {@code growth}. */
-    Instruction emit(Op op, int a, int growth, Origin... origins) {
+    DraftInstruction emit(Op op, int a, int growth, Origin... origins) {
         lexer.allocate(INSTRUCTION_BYTES);
-        Instruction instruction = new Instruction(op, a, lexer.previousLine());
+        DraftInstruction instruction = new DraftInstruction(op, a, lexer.previousLine());
         for (Origin origin : origins) {
             if (origin != null) {
                 instruction.origins = origins;
@@ -85,7 +90,7 @@ final class FunctionBuilder {
     }
 
     Operand constant(Object value) {
-        Instruction instruction = emit(Op.CONSTANT, 0, 1);
+        DraftInstruction instruction = emit(Op.CONSTANT, 0, 1);
         instruction.constant = value;
         return Operand.pushed(null, instruction);
     }
@@ -96,7 +101,7 @@ final class FunctionBuilder {
     }
 
     /** Makes a jump continue at the next instruction. */
-    void land(Instruction jump) {
+    void land(DraftInstruction jump) {
         jump.b = here();
     }
 
@@ -184,7 +189,7 @@ final class FunctionBuilder {
     }
 
     /** Pops the top value into a variable. The table and the key of an indexed variable stay on the stack. */
-    Instruction store(Operand target) {
+    DraftInstruction store(Operand target) {
         Op op = switch (target.kind()) {
             case LOCAL -> Op.SET_LOCAL;
             case UPVALUE -> Op.SET_UPVALUE;
@@ -193,7 +198,7 @@ final class FunctionBuilder {
             case ENTRY -> Op.SET_INDEX;
             default -> throw new IllegalArgumentException(target.kind() + " is not a variable");
         };
-        Instruction instruction = emit(op, target.index(), -1, target.owner());
+        DraftInstruction instruction = emit(op, target.index(), -1, target.owner());
         instruction.constant = target.origin().name();
         return instruction;
     }

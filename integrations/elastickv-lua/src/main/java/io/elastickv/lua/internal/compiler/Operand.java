@@ -1,6 +1,5 @@
 package io.elastickv.lua.internal.compiler;
 
-import io.elastickv.lua.internal.vm.Instruction;
 import io.elastickv.lua.internal.vm.Origin;
 
 /**
@@ -14,7 +13,7 @@ import io.elastickv.lua.internal.vm.Origin;
  * @param owner the name of the indexed table in error messages, or null
  * @param instruction the instruction of a call, of {@code ...}, of a constant or of a concatenation, and otherwise null
  */
-record Operand(Kind kind, int index, Origin origin, Origin owner, Instruction instruction) {
+record Operand(Kind kind, int index, Origin origin, Origin owner, DraftInstruction instruction) {
 
     /** A value that is already on top of the stack and has no name. */
     static final Operand PUSHED = pushed(null, null);
@@ -33,7 +32,7 @@ record Operand(Kind kind, int index, Origin origin, Origin owner, Instruction in
         VARARGS
     }
 
-    static Operand pushed(Origin origin, Instruction instruction) {
+    static Operand pushed(Origin origin, DraftInstruction instruction) {
         return new Operand(Kind.PUSHED, 0, origin, null, instruction);
     }
 

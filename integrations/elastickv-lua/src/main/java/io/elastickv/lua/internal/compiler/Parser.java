@@ -1,7 +1,6 @@
 package io.elastickv.lua.internal.compiler;
 
 import io.elastickv.lua.internal.vm.Chunk;
-import io.elastickv.lua.internal.vm.Instruction;
 import io.elastickv.lua.internal.vm.Meter;
 import io.elastickv.lua.internal.vm.Op;
 import io.elastickv.lua.internal.vm.Prototype;
@@ -100,15 +99,15 @@ public final class Parser {
         }
     }
 
-    private Instruction condition() {
+    private DraftInstruction condition() {
         expressions.value();
         return out.emit(Op.JUMP_IF_FALSE, 0, -1);
     }
 
     private void conditional(int line) {
-        List<Instruction> exits = new ArrayList<>();
+        List<DraftInstruction> exits = new ArrayList<>();
         do {
-            Instruction skip = condition();
+            DraftInstruction skip = condition();
             lexer.expect("then");
             block();
             if (lexer.at("else") || lexer.at("elseif")) {
@@ -124,7 +123,7 @@ public final class Parser {
     }
 
     private void loop(int line) {
-        List<Instruction> outerBreaks = out.breaks;
+        List<DraftInstruction> outerBreaks = out.breaks;
         out.breaks = new ArrayList<>();
         int height = out.height;
         int start = out.here();
@@ -173,7 +172,7 @@ public final class Parser {
             out.constant(1.0);
         }
         List.of("(for index)", "(for limit)", "(for step)", name).forEach(out::declare);
-        Instruction prepare = out.emit(Op.FOR_PREPARE, slot, 1);
+        DraftInstruction prepare = out.emit(Op.FOR_PREPARE, slot, 1);
         int body = out.here();
         loopBody(slot + 3);
         out.land(prepare);
@@ -192,7 +191,7 @@ public final class Parser {
         for (int i = 0; i < 3; i++) {
             out.emit(Op.GET_LOCAL, slot + i, 1);
         }
-        Instruction call = out.emit(Op.CALL, slot + 3, names.size() - 3);
+        DraftInstruction call = out.emit(Op.CALL, slot + 3, names.size() - 3);
         call.b = names.size();
         call.line = line;
         out.breaks.add(out.emit(Op.FOR_NEXT, slot, 0));

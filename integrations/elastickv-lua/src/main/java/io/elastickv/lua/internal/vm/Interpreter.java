@@ -42,32 +42,32 @@ final class Interpreter {
             Instruction in = code[frame.next++];
             Object[] stack = co.stack;
             int top = co.top;
-            switch (in.op) {
-                case CONSTANT -> stack[co.top++] = in.constant;
-                case GET_LOCAL -> stack[co.top++] = stack[base + in.a];
-                case SET_LOCAL -> stack[base + in.a] = stack[--co.top];
-                case GET_UPVALUE -> stack[co.top++] = closure.upvalues[in.a].get();
-                case SET_UPVALUE -> closure.upvalues[in.a].set(stack[--co.top]);
-                case GET_GLOBAL -> replace(co, top, operators.index(machine.globals(), in.constant, null));
-                case SET_GLOBAL -> assign(co, in, machine.globals(), in.constant);
-                case GET_FIELD -> replace(co, top - 1, operators.index(stack[top - 1], in.constant, in.origin(0)));
-                case SET_FIELD -> assign(co, in, stack[base + in.a], in.constant);
+            switch (in.op()) {
+                case CONSTANT -> stack[co.top++] = in.constant();
+                case GET_LOCAL -> stack[co.top++] = stack[base + in.a()];
+                case SET_LOCAL -> stack[base + in.a()] = stack[--co.top];
+                case GET_UPVALUE -> stack[co.top++] = closure.upvalues[in.a()].get();
+                case SET_UPVALUE -> closure.upvalues[in.a()].set(stack[--co.top]);
+                case GET_GLOBAL -> replace(co, top, operators.index(machine.globals(), in.constant(), null));
+                case SET_GLOBAL -> assign(co, in, machine.globals(), in.constant());
+                case GET_FIELD -> replace(co, top - 1, operators.index(stack[top - 1], in.constant(), in.origin(0)));
+                case SET_FIELD -> assign(co, in, stack[base + in.a()], in.constant());
                 case GET_INDEX -> replace(co, top - 2, operators.index(stack[top - 2], stack[top - 1], in.origin(0)));
-                case SET_INDEX -> assign(co, in, stack[base + in.a], stack[base + in.a + 1]);
+                case SET_INDEX -> assign(co, in, stack[base + in.a()], stack[base + in.a() + 1]);
                 case GET_METHOD -> {
                     Object self = stack[top - 1];
-                    replace(co, top - 1, operators.index(self, in.constant, in.origin(0)));
+                    replace(co, top - 1, operators.index(self, in.constant(), in.origin(0)));
                     replace(co, top, self);
                 }
-                case NEW_TABLE -> replace(co, top, new Table(meter, in.a, in.b));
+                case NEW_TABLE -> replace(co, top, new Table(meter, in.a(), in.b()));
                 case INIT_ENTRY -> {
-                    operators.rawAssign((Table) stack[base + in.a], stack[top - 2], stack[top - 1]);
+                    operators.rawAssign((Table) stack[base + in.a()], stack[top - 2], stack[top - 1]);
                     co.top -= 2;
                 }
-                case INIT_ITEMS -> initItems(co, base + in.a, in.b);
+                case INIT_ITEMS -> initItems(co, base + in.a(), in.b());
                 case ADD, SUBTRACT, MULTIPLY, DIVIDE, MODULO, POWER -> {
                     if (stack[top - 2] instanceof Double x && stack[top - 1] instanceof Double y) {
-                        replace(co, top - 2, Operators.compute(in.op, x, y));
+                        replace(co, top - 2, Operators.compute(in.op(), x, y));
                     } else {
                         replace(co, top - 2, operators.arithmetic(in, stack[top - 2], stack[top - 1]));
                     }
@@ -79,28 +79,28 @@ final class Interpreter {
                 case EQUAL -> replace(co, top - 2, operators.equal(stack[top - 2], stack[top - 1]));
                 case NOT_EQUAL -> replace(co, top - 2, !operators.equal(stack[top - 2], stack[top - 1]));
                 case LESS, LESS_OR_EQUAL ->
-                    replace(co, top - 2, operators.less(stack[top - 2], stack[top - 1], in.op != Op.LESS));
+                    replace(co, top - 2, operators.less(stack[top - 2], stack[top - 1], in.op() != Op.LESS));
                 case GREATER, GREATER_OR_EQUAL ->
-                    replace(co, top - 2, operators.less(stack[top - 1], stack[top - 2], in.op != Op.GREATER));
-                case JUMP -> frame.next = in.b;
+                    replace(co, top - 2, operators.less(stack[top - 1], stack[top - 2], in.op() != Op.GREATER));
+                case JUMP -> frame.next = in.b();
                 case JUMP_IF_FALSE -> {
                     if (!Values.isTrue(stack[--co.top])) {
-                        frame.next = in.b;
+                        frame.next = in.b();
                     }
                 }
                 case AND, OR -> {
-                    if (Values.isTrue(stack[top - 1]) == (in.op == Op.OR)) {
-                        frame.next = in.b;
+                    if (Values.isTrue(stack[top - 1]) == (in.op() == Op.OR)) {
+                        frame.next = in.b();
                     } else {
                         co.top--;
                     }
                 }
                 case TRIM -> {
-                    co.closeUpvalues(base + in.a);
-                    co.top = base + in.a;
+                    co.closeUpvalues(base + in.a());
+                    co.top = base + in.a();
                 }
                 case CALL -> {
-                    machine.enter(base + in.a, in.b, in.origin(0));
+                    machine.enter(base + in.a(), in.b(), in.origin(0));
                     return;
                 }
                 case TAIL_CALL -> {
@@ -108,36 +108,36 @@ final class Interpreter {
                     return;
                 }
                 case RETURN -> {
-                    co.popFrame(meter, base + in.a);
+                    co.popFrame(meter, base + in.a());
                     return;
                 }
                 case VARARGS -> {
                     co.pushAll(meter, frame.varargs);
-                    if (in.b != Instruction.ALL) {
-                        co.setTop(meter, top + in.b);
+                    if (in.b() != Instruction.ALL) {
+                        co.setTop(meter, top + in.b());
                     }
                 }
-                case CLOSURE -> replace(co, top, instantiate(co, frame, (Prototype) in.constant));
+                case CLOSURE -> replace(co, top, instantiate(co, frame, (Prototype) in.constant()));
                 case FOR_PREPARE -> {
-                    prepareLoop(stack, base + in.a);
-                    frame.next = in.b;
+                    prepareLoop(stack, base + in.a());
+                    frame.next = in.b();
                 }
                 case FOR_STEP -> {
-                    int slot = base + in.a;
+                    int slot = base + in.a();
                     double step = (Double) stack[slot + 2];
                     double limit = (Double) stack[slot + 1];
                     double counter = (Double) stack[slot] + step;
                     if (step > 0 ? counter <= limit : limit <= counter) {
                         stack[slot] = counter;
                         stack[co.top++] = stack[slot];
-                        frame.next = in.b;
+                        frame.next = in.b();
                     }
                 }
                 case FOR_NEXT -> {
-                    Object control = stack[base + in.a + 3];
-                    stack[base + in.a + 2] = control;
+                    Object control = stack[base + in.a() + 3];
+                    stack[base + in.a() + 2] = control;
                     if (control == null) {
-                        frame.next = in.b;
+                        frame.next = in.b();
                     }
                 }
             }
@@ -166,7 +166,7 @@ final class Interpreter {
     }
 
     private void tailCall(Coroutine co, Frame frame, Instruction in) {
-        int slot = frame.base + in.a;
+        int slot = frame.base + in.a();
         if (!(co.stack[slot] instanceof Closure)) {
             // The caller's frame stays, so that an error of a library function can name the line of the call.
             machine.enter(slot, Instruction.ALL, in.origin(0));

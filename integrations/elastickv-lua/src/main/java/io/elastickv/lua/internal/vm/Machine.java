@@ -291,7 +291,8 @@ public final class Machine {
         Closure closure = closureAt(level);
         return closure == null
                 ? null
-                : closure.prototype.chunk().source() + ":" + frame(level).instruction().line;
+                : closure.prototype.chunk().source() + ":"
+                        + frame(level).instruction().line();
     }
 
     /** Returns an error whose message starts with the position of the call at {@code level}, if that is Lua code. */
@@ -299,7 +300,7 @@ public final class Machine {
         Closure closure = closureAt(level);
         String position = closure == null
                 ? ""
-                : closure.prototype.chunk().position(frame(level).instruction().line);
+                : closure.prototype.chunk().position(frame(level).instruction().line());
         meter.allocateString((long) position.length() + message.length());
         return new LuaError(position.concat(message));
     }

@@ -103,9 +103,9 @@ public final class Operators {
         Double x = Values.toNumber(left);
         Double y = Values.toNumber(right);
         if (x != null && y != null) {
-            return compute(instruction.op, x, y);
+            return compute(instruction.op(), x, y);
         }
-        String event = switch (instruction.op) {
+        String event = switch (instruction.op()) {
             case ADD -> "__add";
             case SUBTRACT -> "__sub";
             case MULTIPLY -> "__mul";
@@ -174,7 +174,7 @@ public final class Operators {
 
     /** Replaces the operands on top of the stack with their concatenation, working from right to left. */
     void concatenate(Coroutine coroutine, Instruction instruction) {
-        int first = coroutine.top - instruction.a;
+        int first = coroutine.top - instruction.a();
         while (coroutine.top - first > 1) {
             int from = coroutine.top;
             while (from > first && isText(coroutine.stack[from - 1])) {
