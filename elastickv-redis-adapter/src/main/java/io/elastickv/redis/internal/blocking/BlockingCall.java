@@ -1,10 +1,10 @@
 package io.elastickv.redis.internal.blocking;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.redis.internal.command.Ascii;
 import io.elastickv.redis.internal.command.Call;
-import io.elastickv.redis.internal.command.Databases;
-import io.elastickv.redis.internal.command.spec.CommandSpec;
+import io.elastickv.redis.internal.command.CommandSpec;
+import io.elastickv.redis.internal.command.syntax.Ascii;
+import io.elastickv.redis.internal.command.syntax.Databases;
 import io.elastickv.redis.internal.resp.Reply;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

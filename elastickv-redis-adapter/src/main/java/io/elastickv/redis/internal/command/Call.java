@@ -4,7 +4,7 @@ import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.command.pipeline.CommandUnits;
-import io.elastickv.redis.internal.command.spec.DataCommand;
+import io.elastickv.redis.internal.command.syntax.Arguments;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;

@@ -2,8 +2,6 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.redis.internal.acl.Account;
 import io.elastickv.redis.internal.acl.User;
-import io.elastickv.redis.internal.command.multi.Multi;
-import io.elastickv.redis.internal.pubsub.Subscriber;
 import org.jspecify.annotations.Nullable;
 
 /**

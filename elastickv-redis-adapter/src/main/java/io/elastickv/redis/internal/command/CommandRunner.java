@@ -11,19 +11,12 @@ import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.embedded.internal.shared.KeyEviction;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.redis.internal.acl.User;
-import io.elastickv.redis.internal.command.leader.Execution;
 import io.elastickv.redis.internal.command.leader.LeaderRequest;
 import io.elastickv.redis.internal.command.leader.ReplyCodec;
-import io.elastickv.redis.internal.command.leader.RequestSizes;
-import io.elastickv.redis.internal.command.multi.FallbackTransactions;
-import io.elastickv.redis.internal.command.multi.TransactionLimiter;
-import io.elastickv.redis.internal.command.multi.Watches;
-import io.elastickv.redis.internal.command.pipeline.SharedWrites;
-import io.elastickv.redis.internal.command.spec.CommandSpec;
-import io.elastickv.redis.internal.command.spec.CommandTable;
-import io.elastickv.redis.internal.command.spec.DataCommand;
-import io.elastickv.redis.internal.command.spec.Handler;
-import io.elastickv.redis.internal.command.string.HyperLogLogCommands;
+import io.elastickv.redis.internal.command.leader.Watches;
+import io.elastickv.redis.internal.command.syntax.Arguments;
+import io.elastickv.redis.internal.command.syntax.CommandException;
+import io.elastickv.redis.internal.command.syntax.Databases;
 import io.elastickv.redis.internal.memory.WorkMemory;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
@@ -62,7 +55,10 @@ public final class CommandRunner {
     private static final Bytes DECLINED = Bytes.empty();
 
     /** The groups of commands that store nothing but strings, and therefore work before cluster version 3. */
-    public static final Set<String> STRING_GROUPS = Set.of("string", "generic", "bitmap");
+    static final Set<String> STRING_GROUPS = Set.of("string", "generic", "bitmap");
+
+    /** The group of the commands that need {@link ClusterFeature#HYPERLOGLOG}. */
+    public static final String HYPERLOGLOG_GROUP = "hyperloglog";
 
     /** The text that the store puts before the message of a limit that a function has exceeded. */
     private static final String THROWN =
@@ -262,7 +258,7 @@ public final class CommandRunner {
                 if (!supportsCollections() && !STRING_GROUPS.contains(spec.group())) {
                     feature = "the command '" + spec.fullName() + "'";
                 }
-                if (spec.group().equals(HyperLogLogCommands.GROUP) && !versions.isActive(ClusterFeature.HYPERLOGLOG)) {
+                if (spec.group().equals(HYPERLOGLOG_GROUP) && !versions.isActive(ClusterFeature.HYPERLOGLOG)) {
                     newFeature = "the command '" + spec.fullName() + "'";
                 }
                 scripts |= spec.categories().contains("scripting");

@@ -6,6 +6,7 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.collection.WrongTypeException;
 import io.elastickv.embedded.internal.shared.FullNode;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;

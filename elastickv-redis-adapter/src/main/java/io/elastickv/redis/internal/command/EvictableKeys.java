@@ -9,7 +9,6 @@ import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.WriteResult;
 import io.elastickv.embedded.internal.collection.EvictionMarks;
 import io.elastickv.embedded.internal.shared.KeyEviction;
-import io.elastickv.redis.internal.command.spec.CommandSpec;
 import java.util.concurrent.CompletableFuture;
 
 /** Tells the node's {@link KeyEviction} which keys the clients use, for commands that run without a transaction. */

@@ -1,7 +1,6 @@
 package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.redis.internal.command.spec.CommandSpec;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;

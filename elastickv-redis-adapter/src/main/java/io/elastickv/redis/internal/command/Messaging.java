@@ -2,7 +2,6 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Transaction;
-import io.elastickv.redis.internal.command.spec.DataCommand;
 
 /** Delivers the messages and keyspace notifications that data commands produce. Implementations are thread-safe. */
 public interface Messaging {

@@ -2,9 +2,8 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.redis.internal.acl.Access;
 import io.elastickv.redis.internal.acl.User;
-import io.elastickv.redis.internal.command.spec.CommandDescriptions;
-import io.elastickv.redis.internal.command.spec.CommandSpec;
-import io.elastickv.redis.internal.command.spec.KeySpec;
+import io.elastickv.redis.internal.command.syntax.CommandException;
+import io.elastickv.redis.internal.command.syntax.KeySpec;
 import org.jspecify.annotations.Nullable;
 
 /** Checks commands against a user's ACL rules. The error replies use the wording of Redis 7.0. */

@@ -4,7 +4,6 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.resp.Reply;
-import io.elastickv.redis.internal.script.ScriptLimits;
 import io.elastickv.redis.internal.topology.Topology;
 import java.time.Duration;
 import java.time.InstantSource;

@@ -1,6 +1,6 @@
 package io.elastickv.redis.internal.command;
 
-import io.elastickv.redis.internal.command.spec.Handler;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 
 /** How an adapter presents itself to clients. The public enum {@code RedisAdapter.Mode} describes the modes. */
 public enum ServerMode {

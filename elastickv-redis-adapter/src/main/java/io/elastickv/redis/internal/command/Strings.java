@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.collection.Head;
 import io.elastickv.embedded.internal.collection.StringValue;
 import io.elastickv.embedded.internal.collection.ValueType;
 import io.elastickv.embedded.internal.collection.WrongTypeException;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 

@@ -4,7 +4,7 @@ import io.elastickv.api.UpgradeStatus;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.embedded.internal.shared.NodeInternals;
-import io.elastickv.redis.internal.command.spec.Handler;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package io.elastickv.redis.internal.data;
 
 import io.elastickv.embedded.internal.collection.StringValue;
-import io.elastickv.redis.internal.command.Ascii;
-import io.elastickv.redis.internal.command.CommandException;
 import io.elastickv.redis.internal.command.Invocation;
+import io.elastickv.redis.internal.command.syntax.Ascii;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.math.BigInteger;

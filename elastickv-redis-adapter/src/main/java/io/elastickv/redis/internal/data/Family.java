@@ -1,7 +1,7 @@
 package io.elastickv.redis.internal.data;
 
-import io.elastickv.redis.internal.command.spec.CommandSpec;
-import io.elastickv.redis.internal.command.spec.CommandTable;
+import io.elastickv.redis.internal.command.CommandSpec;
+import io.elastickv.redis.internal.command.CommandTable;
 
 /**
  * Fills in the metadata that the commands for one data type have in common.

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.collection.HashValue;
-import io.elastickv.redis.internal.command.Ascii;
-import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Invocation;
-import io.elastickv.redis.internal.command.spec.CommandTable;
 import io.elastickv.redis.internal.command.string.LongDouble;
+import io.elastickv.redis.internal.command.syntax.Ascii;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;

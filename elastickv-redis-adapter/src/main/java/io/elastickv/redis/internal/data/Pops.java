@@ -2,9 +2,9 @@ package io.elastickv.redis.internal.data;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.collection.ValueType;
-import io.elastickv.redis.internal.command.CommandException;
-import io.elastickv.redis.internal.command.Databases;
 import io.elastickv.redis.internal.command.Invocation;
+import io.elastickv.redis.internal.command.syntax.CommandException;
+import io.elastickv.redis.internal.command.syntax.Databases;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;

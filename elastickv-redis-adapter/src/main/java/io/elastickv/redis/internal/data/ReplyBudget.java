@@ -2,7 +2,7 @@ package io.elastickv.redis.internal.data;
 
 import io.elastickv.embedded.internal.collection.HeapLimits;
 import io.elastickv.embedded.internal.shared.CallMemory;
-import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package io.elastickv.redis.internal.data;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 

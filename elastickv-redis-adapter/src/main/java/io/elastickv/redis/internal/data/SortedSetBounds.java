@@ -1,8 +1,8 @@
 package io.elastickv.redis.internal.data;
 
 import io.elastickv.embedded.internal.collection.SortedSetValue;
-import io.elastickv.redis.internal.command.CommandException;
 import io.elastickv.redis.internal.command.Invocation;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import java.util.Arrays;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;

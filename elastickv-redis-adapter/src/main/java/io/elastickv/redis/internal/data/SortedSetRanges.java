@@ -2,10 +2,10 @@ package io.elastickv.redis.internal.data;
 
 import io.elastickv.embedded.internal.collection.SortedSetValue;
 import io.elastickv.embedded.internal.collection.SortedSetValue.Scored;
-import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.CommandSpec;
+import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Invocation;
-import io.elastickv.redis.internal.command.spec.CommandSpec;
-import io.elastickv.redis.internal.command.spec.CommandTable;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.data.SortedSetResults.Shape;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;

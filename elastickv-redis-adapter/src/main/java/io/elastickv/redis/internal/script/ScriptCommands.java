@@ -1,11 +1,11 @@
 package io.elastickv.redis.internal.script;
 
 import io.elastickv.redis.internal.command.Call;
-import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.CommandSpec;
+import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Server;
-import io.elastickv.redis.internal.command.spec.CommandSpec;
-import io.elastickv.redis.internal.command.spec.CommandTable;
-import io.elastickv.redis.internal.command.spec.Help;
+import io.elastickv.redis.internal.command.syntax.CommandException;
+import io.elastickv.redis.internal.command.syntax.Help;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.elastickv.redis.internal.server;
 
-import io.elastickv.redis.internal.command.spec.CommandTable;
+import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.memory.RequestMemory;
 import io.elastickv.redis.internal.resp.ProtocolException;
 import io.elastickv.redis.internal.resp.Reply;

@@ -1,10 +1,10 @@
 package io.elastickv.redis.internal.server;
 
 import io.elastickv.redis.internal.command.Call;
-import io.elastickv.redis.internal.command.CommandException;
-import io.elastickv.redis.internal.command.spec.CommandSpec;
+import io.elastickv.redis.internal.command.CommandSpec;
+import io.elastickv.redis.internal.command.Subscriber;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.memory.RequestMemory;
-import io.elastickv.redis.internal.pubsub.Subscriber;
 import io.elastickv.redis.internal.resp.RequestParser;
 
 /**

@@ -1,7 +1,7 @@
 package io.elastickv.redis.internal.server;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.redis.internal.command.spec.CommandSpec;
+import io.elastickv.redis.internal.command.CommandSpec;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;

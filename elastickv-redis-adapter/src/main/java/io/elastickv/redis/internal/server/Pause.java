@@ -1,6 +1,6 @@
 package io.elastickv.redis.internal.server;
 
-import io.elastickv.redis.internal.command.spec.CommandSpec;
+import io.elastickv.redis.internal.command.CommandSpec;
 import io.netty.util.concurrent.EventExecutorGroup;
 import java.time.Duration;
 import java.util.ArrayList;

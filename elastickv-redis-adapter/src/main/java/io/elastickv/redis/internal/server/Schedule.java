@@ -1,6 +1,6 @@
 package io.elastickv.redis.internal.server;
 
-import io.elastickv.redis.internal.command.spec.CommandSpec;
+import io.elastickv.redis.internal.command.CommandSpec;
 
 /** Decides when the commands of one connection start. All methods run on the connection's event loop. */
 interface Schedule {

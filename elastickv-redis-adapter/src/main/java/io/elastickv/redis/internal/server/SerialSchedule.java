@@ -2,9 +2,9 @@ package io.elastickv.redis.internal.server;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.redis.internal.acl.User;
+import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.ErrorReplies;
 import io.elastickv.redis.internal.command.pipeline.CommandUnits;
-import io.elastickv.redis.internal.command.spec.CommandSpec;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package io.elastickv.redis.internal.stream;
 
 import io.elastickv.embedded.internal.collection.CountedTree;
 import io.elastickv.embedded.internal.collection.Thresholds;
-import io.elastickv.redis.internal.command.Ascii;
+import io.elastickv.redis.internal.command.syntax.Ascii;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.elastickv.redis.internal.stream;
 
-import io.elastickv.redis.internal.command.CommandException;
 import io.elastickv.redis.internal.command.Invocation;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.data.ReplyBudget;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;

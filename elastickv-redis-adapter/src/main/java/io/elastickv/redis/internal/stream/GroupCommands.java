@@ -1,9 +1,9 @@
 package io.elastickv.redis.internal.stream;
 
-import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.Invocation;
-import io.elastickv.redis.internal.command.spec.CommandSpec;
-import io.elastickv.redis.internal.command.spec.Help;
+import io.elastickv.redis.internal.command.syntax.CommandException;
+import io.elastickv.redis.internal.command.syntax.Help;
 import io.elastickv.redis.internal.data.Family;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;

@@ -2,8 +2,8 @@ package io.elastickv.redis.internal.stream;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.elastickv.redis.internal.command.Ascii;
-import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.syntax.Ascii;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

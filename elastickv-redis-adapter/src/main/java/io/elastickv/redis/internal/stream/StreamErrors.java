@@ -1,8 +1,8 @@
 package io.elastickv.redis.internal.stream;
 
-import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Invocation;
-import io.elastickv.redis.internal.command.spec.CommandTable;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 
 /** Creates the errors that several stream commands share. Clients match on the texts, which are those of Redis. */
 final class StreamErrors {

@@ -1,7 +1,7 @@
 package io.elastickv.redis.internal.stream;
 
-import io.elastickv.redis.internal.command.CommandException;
 import io.elastickv.redis.internal.command.Invocation;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import org.jspecify.annotations.Nullable;
 
 /** The options that {@code XADD} and {@code XTRIM} accept after the key. */

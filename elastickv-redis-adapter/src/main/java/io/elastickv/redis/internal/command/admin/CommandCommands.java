@@ -2,15 +2,15 @@ package io.elastickv.redis.internal.command.admin;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.elastickv.redis.internal.command.Ascii;
 import io.elastickv.redis.internal.command.Call;
-import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.CommandDescriptions;
+import io.elastickv.redis.internal.command.CommandSpec;
+import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.key.ScanCommands;
-import io.elastickv.redis.internal.command.spec.CommandDescriptions;
-import io.elastickv.redis.internal.command.spec.CommandSpec;
-import io.elastickv.redis.internal.command.spec.CommandTable;
-import io.elastickv.redis.internal.command.spec.Help;
-import io.elastickv.redis.internal.command.spec.KeySpec;
+import io.elastickv.redis.internal.command.syntax.Ascii;
+import io.elastickv.redis.internal.command.syntax.CommandException;
+import io.elastickv.redis.internal.command.syntax.Help;
+import io.elastickv.redis.internal.command.syntax.KeySpec;
 import io.elastickv.redis.internal.glob.Glob;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;

@@ -3,13 +3,13 @@ package io.elastickv.redis.internal.command.admin;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.elastickv.api.ShardInfo;
-import io.elastickv.redis.internal.command.Arguments;
-import io.elastickv.redis.internal.command.Ascii;
 import io.elastickv.redis.internal.command.Call;
+import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.Server;
 import io.elastickv.redis.internal.command.key.ListedKeys;
-import io.elastickv.redis.internal.command.spec.CommandTable;
+import io.elastickv.redis.internal.command.syntax.Arguments;
+import io.elastickv.redis.internal.command.syntax.Ascii;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;

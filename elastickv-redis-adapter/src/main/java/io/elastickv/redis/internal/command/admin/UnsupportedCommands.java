@@ -1,6 +1,6 @@
 package io.elastickv.redis.internal.command.admin;
 
-import io.elastickv.redis.internal.command.spec.CommandTable;
+import io.elastickv.redis.internal.command.CommandTable;
 
 /** Gives the Redis commands that the adapter does not implement an error that names the missing feature. */
 public final class UnsupportedCommands {

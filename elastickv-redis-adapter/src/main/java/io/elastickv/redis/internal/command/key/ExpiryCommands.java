@@ -4,13 +4,12 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.ExpiryCondition;
 import io.elastickv.api.KeyInfo;
-import io.elastickv.redis.internal.command.Arguments;
 import io.elastickv.redis.internal.command.Call;
-import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.CommandSpec;
+import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Invocation;
-import io.elastickv.redis.internal.command.spec.CommandSpec;
-import io.elastickv.redis.internal.command.spec.CommandTable;
-import io.elastickv.redis.internal.command.string.SetOptions;
+import io.elastickv.redis.internal.command.syntax.Arguments;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
@@ -247,12 +246,12 @@ public final class ExpiryCommands {
 
     private Expiry expiry(long time, String name, boolean inSeconds, boolean absolute) {
         if (inSeconds && (time > Long.MAX_VALUE / 1000 || time < Long.MIN_VALUE / 1000)) {
-            throw SetOptions.invalidTime(name);
+            throw CommandException.invalidExpireTime(name);
         }
         long millis = inSeconds ? time * 1000 : time;
         long now = absolute ? 0 : clock.millis();
         if (millis > Long.MAX_VALUE - now) {
-            throw SetOptions.invalidTime(name);
+            throw CommandException.invalidExpireTime(name);
         }
         if (millis <= 0) {
             return PAST;

@@ -6,7 +6,6 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.collection.Thresholds;
 import io.elastickv.redis.internal.command.Invocation;
-import io.elastickv.redis.internal.command.multi.Watches;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,4 +1,4 @@
-/** Runs commands in a transaction at the shard's leader, and encodes the requests and replies. */
+/** Encodes the requests that an adapter sends to a shard's leader, and the leader's replies. */
 @NullMarked
 package io.elastickv.redis.internal.command.leader;
 

@@ -4,13 +4,14 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
-import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.CommandRunner;
+import io.elastickv.redis.internal.command.CommandSpec;
+import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.DataCommand;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.Strings;
 import io.elastickv.redis.internal.command.UpgradeErrors;
-import io.elastickv.redis.internal.command.spec.CommandSpec;
-import io.elastickv.redis.internal.command.spec.CommandTable;
-import io.elastickv.redis.internal.command.spec.DataCommand;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.hyperloglog.CorruptSketchException;
 import io.elastickv.redis.internal.hyperloglog.Registers;
 import io.elastickv.redis.internal.hyperloglog.Sketch;
@@ -21,9 +22,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Implements {@code PFADD}, {@code PFCOUNT} and {@code PFMERGE}, whose values are strings that hold a sketch. */
 public final class HyperLogLogCommands {
-
-    /** The group and the ACL category of the commands. */
-    public static final String GROUP = "hyperloglog";
 
     /** The number of elements after which {@code PFADD} checks the time. */
     private static final int ELEMENTS_PER_TIME_CHECK = 1024;
@@ -61,8 +59,8 @@ public final class HyperLogLogCommands {
     private CommandSpec command(CommandTable table, String name, String flags, String category, DataCommand code) {
         return table.add(name, -2)
                 .flags(flags)
-                .categories(category + " " + GROUP)
-                .group(GROUP)
+                .categories(category + " " + CommandRunner.HYPERLOGLOG_GROUP)
+                .group(CommandRunner.HYPERLOGLOG_GROUP)
                 .since("2.8.9")
                 // A refusal must not affect the other commands of a pipeline.
                 .combinesIf(call -> supported.getAsBoolean())

@@ -2,7 +2,7 @@ package io.elastickv.redis.internal.command.string;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.math.MathContext;

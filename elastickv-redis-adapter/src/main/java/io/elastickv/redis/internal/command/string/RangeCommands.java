@@ -2,10 +2,10 @@ package io.elastickv.redis.internal.command.string;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.collection.StringValue;
-import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.Strings;
-import io.elastickv.redis.internal.command.spec.CommandTable;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.resp.Reply;
 
 /** Implements the commands that read or write part of a value, such as {@code GETRANGE} and {@code APPEND}. */

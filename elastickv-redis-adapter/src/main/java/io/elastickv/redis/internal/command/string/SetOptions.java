@@ -3,8 +3,8 @@ package io.elastickv.redis.internal.command.string;
 import io.elastickv.api.Condition;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.PutOptions;
-import io.elastickv.redis.internal.command.Arguments;
-import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.syntax.Arguments;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -13,7 +13,7 @@ import java.time.InstantSource;
  * The options of the commands {@code SET} and {@code GETEX}. One class handles both commands, because the options have
  * the same syntax and the same error replies.
  */
-public final class SetOptions {
+final class SetOptions {
 
     private enum Unit {
         EX,
@@ -110,20 +110,16 @@ public final class SetOptions {
      */
     static Expiry expiry(long time, boolean seconds, boolean absolute, String command, InstantSource clock) {
         if (time <= 0 || (seconds && time > Long.MAX_VALUE / 1000)) {
-            throw invalidTime(command);
+            throw CommandException.invalidExpireTime(command);
         }
         long millis = seconds ? time * 1000 : time;
         if (absolute) {
             return Expiry.at(Instant.ofEpochMilli(millis));
         }
         if (millis > Long.MAX_VALUE - clock.millis()) {
-            throw invalidTime(command);
+            throw CommandException.invalidExpireTime(command);
         }
         return Expiry.after(Duration.ofMillis(millis));
-    }
-
-    public static CommandException invalidTime(String command) {
-        return new CommandException("ERR invalid expire time in '" + command + "' command");
     }
 
     PutOptions put(Expiry expiry) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Limits;
 import io.elastickv.embedded.internal.collection.Thresholds;
-import io.elastickv.redis.internal.command.multi.Watches;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.Arrays;

@@ -9,7 +9,7 @@ import io.elastickv.lua.internal.vm.LuaError;
 import io.elastickv.lua.internal.vm.Numbers;
 import io.elastickv.lua.internal.vm.Table;
 import io.elastickv.lua.internal.vm.Values;
-import io.elastickv.redis.internal.command.CommandException;
+import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.resp.Reply;
 import io.elastickv.redis.internal.script.ScriptEngine;
 import io.elastickv.redis.internal.script.ScriptHost;
