@@ -13,7 +13,7 @@
 
     <artifactId>elastickv-embedded-base</artifactId>
     <name>Elastickv embedded: base</name>
-    <description>Byte encoding, files, collections and utilities that all layers and the adapters share.</description>
+    <description>Byte encoding, files and utilities that all layers and the adapters share.</description>
 
     <properties>
         <newer.jdk.skip>false</newer.jdk.skip>

@@ -13,7 +13,7 @@
 
     <artifactId>elastickv-embedded-state</artifactId>
     <name>Elastickv embedded: state machine</name>
-    <description>Commands, storage, checkpoint files and a shard's state machine.</description>
+    <description>Commands, storage, collections, checkpoint files and a shard's state machine.</description>
 
     <properties>
         <test.forks>2</test.forks>

@@ -3,7 +3,6 @@ package io.elastickv.embedded.internal.shared;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.UnsafeBytes;
-import io.elastickv.embedded.internal.collection.EvictionMarks;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -50,7 +49,7 @@ public final class HiddenKeys {
     /** The space of the markers that show which imports of backups are in progress. */
     public static final byte IMPORT = 0x14;
 
-    /** The space of the {@link EvictionMarks}. */
+    /** The space of the eviction marks. */
     public static final byte MARK = 0x15;
 
     /** The number of bytes by which a hidden key is longer than its name. */

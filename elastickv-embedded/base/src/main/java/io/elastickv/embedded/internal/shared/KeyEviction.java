@@ -3,7 +3,6 @@ package io.elastickv.embedded.internal.shared;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.InvalidRequestException;
-import io.elastickv.embedded.internal.collection.EvictionMarks;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -73,7 +72,7 @@ public interface KeyEviction {
     /** Records that a Redis client has used a store key. This method is fast enough for an event loop. */
     void touch(Bytes key);
 
-    /** Returns the length from which the values that Redis clients write must get {@link EvictionMarks marks}. */
+    /** Returns the length from which the values that Redis clients write must get eviction marks. */
     int minMarkedBytes();
 
     /** Returns the number of keys that the nodes of the cluster have evicted since they started. */

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.servicestate;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.HiddenCommand;
 import io.elastickv.embedded.internal.command.KeyUse;
@@ -8,7 +9,10 @@ import io.elastickv.embedded.internal.command.RangeCommand;
 import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.field.TransactionId;
 import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -100,8 +104,8 @@ public record Footprint(
         } else if (drop != null) {
             return new Footprint(
                     null,
-                    Map.of(new ByteKey(HiddenRemoval.ownerOf(drop)), Access.EXCLUSIVE),
-                    List.of(new Range(drop.slot(), HiddenRemoval.pagesOf(drop), Access.EXCLUSIVE)),
+                    Map.of(new ByteKey(ownerOf(drop)), Access.EXCLUSIVE),
+                    List.of(new Range(drop.slot(), pagesOf(drop), Access.EXCLUSIVE)),
                     false);
         }
         return use.wholeShard() ? WHOLE_SHARD : NONE;
@@ -196,5 +200,19 @@ public record Footprint(
 
     private static boolean conflict(Access first, Access second) {
         return first.exclusive || second.exclusive;
+    }
+
+    /** Returns the key of the owner record that a command deletes. */
+    public static byte[] ownerOf(HiddenCommand.DropPages drop) {
+        return ReservedKeys.system(HiddenKeys.OWNER, drop.slot(), idOf(drop));
+    }
+
+    /** Returns the keys of the pages that a command deletes. */
+    public static KeyInterval pagesOf(HiddenCommand.DropPages drop) {
+        return KeyInterval.withPrefix(UnsafeBytes.array(HiddenKeys.prefix(HiddenKeys.PAGE, drop.slot(), idOf(drop))));
+    }
+
+    private static byte[] idOf(HiddenCommand.DropPages drop) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(drop.collectionId()).array();
     }
 }

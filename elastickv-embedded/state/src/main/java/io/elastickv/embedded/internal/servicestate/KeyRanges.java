@@ -33,7 +33,7 @@ public final class KeyRanges {
     }
 
     /** Returns the keys that a watch selects. */
-    static KeyInterval selected(KeySelector selector) {
+    public static KeyInterval selected(KeySelector selector) {
         byte[] bytes = selector.bytes();
         return selector.exact() ? KeyInterval.ALL.atLeast(bytes).atMost(bytes) : KeyInterval.withPrefix(bytes);
     }

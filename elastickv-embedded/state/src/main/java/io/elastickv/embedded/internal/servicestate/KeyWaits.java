@@ -64,7 +64,7 @@ public final class KeyWaits {
     private final SlotKeyIndex<AwaitedKey> byKey = new SlotKeyIndex<>(KeyInterval.order(false));
     private long nextCleanupMillis;
 
-    KeyWaits(ShardStore store, SystemEntries entries, Waiters polls) {
+    public KeyWaits(ShardStore store, SystemEntries entries, Waiters polls) {
         this.store = store;
         this.entries = entries;
         this.polls = polls;
@@ -121,7 +121,7 @@ public final class KeyWaits {
     }
 
     /** Reports that the current command has written or removed a key. */
-    void changed(int slot, byte[] key) {
+    public void changed(int slot, byte[] key) {
         if (byKey.isEmpty()) {
             return;
         }
@@ -133,7 +133,7 @@ public final class KeyWaits {
     }
 
     /** Reports that the current command has removed a range of keys from one slot. */
-    void changed(int slot, KeyInterval keys) {
+    public void changed(int slot, KeyInterval keys) {
         byKey.within(slot, keys).forEach(this::changed);
     }
 
@@ -151,7 +151,7 @@ public final class KeyWaits {
     }
 
     /** Drops all wait sets, so that the callers send their keys again and every key's version is checked again. */
-    void forgetAll() {
+    public void forgetAll() {
         sets.keySet().forEach(polls::wake);
         sets.clear();
         byKey.clear();

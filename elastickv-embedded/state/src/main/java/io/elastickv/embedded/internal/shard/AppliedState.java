@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.shard;
 
-import io.elastickv.embedded.internal.servicestate.ServiceState;
 import io.elastickv.embedded.internal.shard.meter.LoadMeter;
 import io.elastickv.embedded.internal.shard.session.SessionLimits;
 import io.elastickv.embedded.internal.shard.session.SessionTable;

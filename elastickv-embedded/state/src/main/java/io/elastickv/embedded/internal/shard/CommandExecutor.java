@@ -23,7 +23,6 @@ import io.elastickv.embedded.internal.command.field.ExpiryRule;
 import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.servicestate.KeyRanges;
-import io.elastickv.embedded.internal.servicestate.ServiceState;
 import io.elastickv.embedded.internal.shard.meter.LoadMeter;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.Timed;

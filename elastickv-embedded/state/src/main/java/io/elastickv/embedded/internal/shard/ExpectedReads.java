@@ -17,7 +17,6 @@ import io.elastickv.embedded.internal.command.query.TransactionQuery;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.servicestate.Footprint;
-import io.elastickv.embedded.internal.servicestate.HiddenRemoval;
 import io.elastickv.embedded.internal.servicestate.KeyRanges;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.embedded.internal.storage.DiskAccess;

@@ -8,8 +8,6 @@ import io.elastickv.embedded.internal.command.HistoryCommand;
 import io.elastickv.embedded.internal.command.TransactionCommand;
 import io.elastickv.embedded.internal.command.TransactionResult;
 import io.elastickv.embedded.internal.command.field.Blocker;
-import io.elastickv.embedded.internal.servicestate.HiddenRemoval;
-import io.elastickv.embedded.internal.servicestate.ServiceState;
 import io.elastickv.embedded.internal.storage.ShardStore;
 
 /**

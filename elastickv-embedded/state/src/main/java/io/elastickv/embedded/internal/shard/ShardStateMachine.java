@@ -13,7 +13,6 @@ import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.command.query.RangeQuery;
 import io.elastickv.embedded.internal.command.query.SlotQuery;
 import io.elastickv.embedded.internal.raft.contract.StateMachine;
-import io.elastickv.embedded.internal.servicestate.ServiceState;
 import io.elastickv.embedded.internal.shard.meter.LoadMeter;
 import io.elastickv.embedded.internal.shard.session.SessionLimits;
 import io.elastickv.embedded.internal.shard.session.SessionStore;

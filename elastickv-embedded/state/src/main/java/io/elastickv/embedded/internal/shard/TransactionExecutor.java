@@ -8,7 +8,6 @@ import io.elastickv.embedded.internal.command.TransactionCommand.Part;
 import io.elastickv.embedded.internal.command.TransactionResult;
 import io.elastickv.embedded.internal.command.field.Blocker;
 import io.elastickv.embedded.internal.command.field.TransactionId;
-import io.elastickv.embedded.internal.servicestate.ServiceState;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.transaction.state.Intent;
 import java.util.ArrayList;

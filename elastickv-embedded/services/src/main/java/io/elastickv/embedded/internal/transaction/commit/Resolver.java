@@ -6,7 +6,7 @@ import io.elastickv.embedded.internal.command.field.TransactionId;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.servicestate.Liveness;
 import io.elastickv.embedded.internal.servicestate.Liveness.Action;
-import io.elastickv.embedded.internal.servicestate.ServiceState;
+import io.elastickv.embedded.internal.shard.ServiceState;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.transaction.state.CommitRecord;
 import io.elastickv.embedded.internal.transaction.state.Decisions;

@@ -1,23 +1,22 @@
-package io.elastickv.embedded.internal.servicestate;
+package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.HiddenCommand;
 import io.elastickv.embedded.internal.common.KeyInterval;
-import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.servicestate.Footprint;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.embedded.internal.storage.CachedReads;
 import io.elastickv.embedded.internal.storage.DiskAccess;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
-import java.nio.ByteBuffer;
 import java.util.function.IntToLongFunction;
 
 /**
  * Applies a {@link HiddenCommand}. The constants of this class affect the replicated state, so changing a constant
  * changes how the log is applied.
  */
-public final class HiddenRemoval {
+final class HiddenRemoval {
     /** A command that clears a space stops at the end of the slot in which the work reaches this amount. */
     private static final int MAX_WORK = 32_768;
 
@@ -27,13 +26,13 @@ public final class HiddenRemoval {
     private final ServiceState system;
     private final ShardStore store;
 
-    public HiddenRemoval(ServiceState system, ShardStore store) {
+    HiddenRemoval(ServiceState system, ShardStore store) {
         this.system = system;
         this.store = store;
     }
 
     /** Applies a command for a slot that the shard owns. No transaction may hold a conflicting lock. */
-    public CommandResult execute(HiddenCommand command) {
+    CommandResult execute(HiddenCommand command) {
         return command.applyTo(new HiddenCommand.Handler() {
             @Override
             public CommandResult apply(HiddenCommand.ClearSpace clear) {
@@ -47,28 +46,14 @@ public final class HiddenRemoval {
         });
     }
 
-    /** Returns the key of the owner record that a command deletes. */
-    static byte[] ownerOf(HiddenCommand.DropPages drop) {
-        return ReservedKeys.system(HiddenKeys.OWNER, drop.slot(), idOf(drop));
-    }
-
-    /** Returns the keys of the pages that a command deletes. */
-    static KeyInterval pagesOf(HiddenCommand.DropPages drop) {
-        return KeyInterval.withPrefix(UnsafeBytes.array(HiddenKeys.prefix(HiddenKeys.PAGE, drop.slot(), idOf(drop))));
-    }
-
-    private static byte[] idOf(HiddenCommand.DropPages drop) {
-        return ByteBuffer.allocate(Long.BYTES).putLong(drop.collectionId()).array();
-    }
-
     private CommandResult drop(HiddenCommand.DropPages drop) {
         int slot = drop.slot();
-        byte[] ownerKey = ownerOf(drop);
+        byte[] ownerKey = Footprint.ownerOf(drop);
         EntryInfo owner = store.describe(slot, ownerKey);
         if (owner == null || owner.version() != drop.ownerVersion()) {
             return new CommandResult.Count(0);
         }
-        KeyInterval pages = pagesOf(drop);
+        KeyInterval pages = Footprint.pagesOf(drop);
         long count = store.read(slot, reader -> reader.count(pages));
         store.beginWrite(slot);
         store.removeRange(slot, pages);
@@ -83,7 +68,7 @@ public final class HiddenRemoval {
     }
 
     /** Loads the data that a command will read. May be called from any thread. */
-    public void prefetch(HiddenCommand.ClearSpace clear, DiskAccess disk) {
+    void prefetch(HiddenCommand.ClearSpace clear, DiskAccess disk) {
         if (CachedReads.areRequired()) {
             throw new CachedReads.Miss(); // Even cached, the keys are too many to be read twice on an event loop.
         }

@@ -1,8 +1,9 @@
-package io.elastickv.embedded.internal.servicestate;
+package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.embedded.internal.command.field.KeyChange;
 import io.elastickv.embedded.internal.command.field.KeySelector;
 import io.elastickv.embedded.internal.common.KeyInterval;
+import io.elastickv.embedded.internal.servicestate.KeyRanges;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.SlotReader;
 import io.elastickv.embedded.internal.storage.Timed;

@@ -1,4 +1,4 @@
-package io.elastickv.embedded.internal.servicestate;
+package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.collection.EvictionMarks;

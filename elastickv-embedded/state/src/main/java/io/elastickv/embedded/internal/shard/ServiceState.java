@@ -1,10 +1,13 @@
-package io.elastickv.embedded.internal.servicestate;
+package io.elastickv.embedded.internal.shard;
 
 import io.elastickv.embedded.internal.command.field.KeyChange;
 import io.elastickv.embedded.internal.command.field.KeySelector;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.lock.state.Leases;
+import io.elastickv.embedded.internal.servicestate.KeyWaits;
+import io.elastickv.embedded.internal.servicestate.SystemEntries;
+import io.elastickv.embedded.internal.servicestate.Waiters;
 import io.elastickv.embedded.internal.storage.DiskAccess;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.SlotReader;
