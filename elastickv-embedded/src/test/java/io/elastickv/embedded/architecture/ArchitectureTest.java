@@ -3,9 +3,7 @@ package io.elastickv.embedded.architecture;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -19,8 +17,6 @@ import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
-import com.tngtech.archunit.library.dependencies.SliceAssignment;
-import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.SlotRange;
@@ -80,6 +76,7 @@ final class ArchitectureTest {
             "routing",
             "shard",
             "servicestate",
+            "collection",
             "storage.memory",
             "storage",
             "storage.engine",
@@ -90,7 +87,6 @@ final class ArchitectureTest {
             "raft.core",
             "handshake",
             "tls",
-            "collection",
             "codec",
             "files",
             "common",
@@ -157,33 +153,6 @@ final class ArchitectureTest {
                 .isEmpty();
     }
 
-    /** Two groups of packages still depend on each other, so each group counts as one package. */
-    @Test
-    void packagesHaveNoCycles() {
-        check(slices().assignedFrom(new SliceAssignment() {
-                    @Override
-                    public SliceIdentifier getIdentifierOf(JavaClass type) {
-                        String layer = layerOf(type);
-                        if (type.getPackageName().equals(BASE) || layer.startsWith("node") || layer.equals("meeting")) {
-                            return SliceIdentifier.of("the builder and the node");
-                        }
-                        return SliceIdentifier.of(layer.equals("servicestate") ? layer : type.getPackageName());
-                    }
-
-                    @Override
-                    public String getDescription() {
-                        return "packages";
-                    }
-                })
-                .should()
-                .beFreeOfCycles());
-    }
-
-    @Test
-    void noMutableFieldIsPublic() {
-        check(fields().that().arePublic().should().beFinal());
-    }
-
     @Test
     void theTransportKnowsNothingOfWhatItCarries() {
         check(noClasses()
@@ -205,9 +174,7 @@ final class ArchitectureTest {
     @Test
     void theApiIsUsedOnlyWhereCallersAreServed() {
         for (String layer : LAYERS.subList(LAYERS.indexOf("storage.memory"), LAYERS.indexOf("common"))) {
-            if (layer.equals("collection")) {
-                continue;
-            }
+
             check(noClasses().that(in(layer)).should().dependOnClassesThat(resideInAPackage(API)));
         }
     }

@@ -15,9 +15,10 @@ final class SourcesTest {
 
     private static final int MAX_COLUMNS = 120;
 
-    private static List<Path> sources(String folder) throws IOException {
+    /** Returns the Java files in the given folder of every module. */
+    static List<Path> sources(String folder) throws IOException {
         List<Path> found = new ArrayList<>();
-        for (String parent : List.of("..", ".", "../integrations")) {
+        for (String parent : List.of("..", ".", "../integrations", "../benchmarks", "../samples")) {
             try (Stream<Path> modules = Files.list(Path.of(parent))) {
                 for (Path root : modules.map(module -> module.resolve(folder))
                         .filter(Files::isDirectory)
