@@ -103,6 +103,7 @@
         <micrometer.version>1.15.12</micrometer.version>
         <jackson-annotations.version>2.21</jackson-annotations.version>
         <jspecify.version>1.0.1</jspecify.version>
+        <errorprone-annotations.version>2.52.0</errorprone-annotations.version>
 
         <!-- Test libraries. Lettuce 6 is the last major version that uses Netty 4.1. -->
         <jgroups.foreign.version>5.4.5.Final</jgroups.foreign.version>
@@ -413,6 +414,11 @@
                 <artifactId>jspecify</artifactId>
                 <version>${jspecify.version}</version>
             </dependency>
+            <dependency>
+                <groupId>com.google.errorprone</groupId>
+                <artifactId>error_prone_annotations</artifactId>
+                <version>${errorprone-annotations.version}</version>
+            </dependency>
 
             <dependency>
                 <groupId>org.awaitility</groupId>
@@ -448,6 +454,12 @@
         <dependency>
             <groupId>org.jspecify</groupId>
             <artifactId>jspecify</artifactId>
+            <scope>provided</scope>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
+            <groupId>com.google.errorprone</groupId>
+            <artifactId>error_prone_annotations</artifactId>
             <scope>provided</scope>
             <optional>true</optional>
         </dependency>
@@ -825,6 +837,13 @@
         <profile>
             <id>error-prone-class-path</id>
             <dependencies>
+                <!-- Error Prone needs its own version of the annotations at run time. -->
+                <dependency>
+                    <groupId>com.google.errorprone</groupId>
+                    <artifactId>error_prone_annotations</artifactId>
+                    <version>${errorprone.version}</version>
+                    <scope>runtime</scope>
+                </dependency>
                 <dependency>
                     <groupId>com.google.errorprone</groupId>
                     <artifactId>error_prone_core</artifactId>

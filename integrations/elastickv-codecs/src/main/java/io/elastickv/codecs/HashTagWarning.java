@@ -1,5 +1,6 @@
 package io.elastickv.codecs;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Set;
@@ -17,9 +18,11 @@ final class HashTagWarning {
     private final String remedy;
 
     // lastTag is the hash tag that was most recently seen in a binary key. keysWithLastTag holds the hash codes of the
-    // distinct keys seen with that tag, and is cleared when the tag changes. Both fields are guarded by this object's
-    // lock.
+    // distinct keys seen with that tag, and is cleared when the tag changes.
+    @GuardedBy("this")
     private byte[] lastTag = {};
+
+    @GuardedBy("this")
     private final Set<Integer> keysWithLastTag = new HashSet<>();
 
     HashTagWarning(String typeName, String remedy) {

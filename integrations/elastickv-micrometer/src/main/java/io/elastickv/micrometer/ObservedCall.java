@@ -1,5 +1,6 @@
 package io.elastickv.micrometer;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedMap;
@@ -26,9 +27,13 @@ final class ObservedCall {
     private final String operation;
     private final @Nullable Observation parent;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final List<Observation> observations = new ArrayList<>(2);
+
+    @GuardedBy("this")
     private final List<String> maps = new ArrayList<>(2);
+
+    @GuardedBy("this")
     private boolean ended;
 
     ObservedCall(ObservationRegistry registry, MapTags tags, String operation) {

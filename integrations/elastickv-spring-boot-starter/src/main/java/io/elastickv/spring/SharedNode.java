@@ -1,5 +1,6 @@
 package io.elastickv.spring;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.Elastickv;
 import java.util.ArrayList;
@@ -24,7 +25,7 @@ final class SharedNode {
     private final Object identity;
     private final ElastickvNode node;
 
-    /** Guarded by the class's lock. */
+    @GuardedBy("SharedNode.class")
     private int users = 1;
 
     private SharedNode(Object identity, ElastickvNode node) {

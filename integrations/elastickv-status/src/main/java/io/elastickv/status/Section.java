@@ -1,5 +1,6 @@
 package io.elastickv.status;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.status.internal.Json;
 import java.time.Duration;
 import java.util.Objects;
@@ -33,8 +34,10 @@ final class Section<T> {
     private final Supplier<T> query;
     private volatile State<T> state = new State<>(null, 0, null);
 
-    // Guarded by this.
+    @GuardedBy("this")
     private CompletableFuture<?> running = CompletableFuture.completedFuture(null);
+
+    @GuardedBy("this")
     private long dueMillis = Long.MIN_VALUE;
 
     /**

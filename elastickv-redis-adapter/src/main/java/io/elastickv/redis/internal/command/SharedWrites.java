@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.command;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.common.BatchTrigger;
 import io.elastickv.redis.internal.command.leader.LeaderRequest;
@@ -63,7 +64,8 @@ final class SharedWrites {
     private final BatchTrigger.Delays delays;
     private final long maxDelayNanos;
 
-    /** The followers of the latest request of each target, for as long as that request runs. Guarded by this. */
+    /** The followers of the latest request of each target, for as long as that request runs. */
+    @GuardedBy("this")
     private final Map<Target, Followers> running = new HashMap<>();
 
     /** @param timeout the timeout of a request, of which a write waits at most a tenth before its request starts */
@@ -107,6 +109,7 @@ final class SharedWrites {
         return write.reply;
     }
 
+    @SuppressWarnings("GuardedBy") // The trigger calls its function with the lock held.
     private Followers newFollowers(Target target) {
         List<Write> writes = new ArrayList<>();
         return new Followers(
@@ -114,6 +117,7 @@ final class SharedWrites {
     }
 
     /** Makes the waiting writes the next request of their target, and returns the action that sends the request. */
+    @GuardedBy("this")
     private Runnable take(Target target, List<Write> writes) {
         if (writes.isEmpty()) {
             running.remove(target);

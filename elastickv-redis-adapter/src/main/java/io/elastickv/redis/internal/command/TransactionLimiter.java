@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.command;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -35,9 +36,13 @@ final class TransactionLimiter {
     private final long timeoutNanos;
     private final LongSupplier nanoTime;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final Queue<Waiting> waiting = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private long runningBytes;
+
+    @GuardedBy("this")
     private boolean starting;
 
     /**

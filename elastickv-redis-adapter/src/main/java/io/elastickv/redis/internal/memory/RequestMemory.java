@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.memory;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -28,7 +29,7 @@ public final class RequestMemory {
     private final AtomicLong totalBytes = new AtomicLong();
     private final AtomicLong totalKeptBytes = new AtomicLong();
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final Set<Account> waiting = new LinkedHashSet<>();
 
     /** The connection that may exceed the limit. No connection waits while this field is null. */

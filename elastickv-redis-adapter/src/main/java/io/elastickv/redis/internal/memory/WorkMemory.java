@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.memory;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.internal.collection.HeapLimits;
 import io.elastickv.embedded.internal.shared.CallMemory;
@@ -54,9 +55,13 @@ public final class WorkMemory {
 
     private final ReplyMemory replies;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final Set<Lease> waiting = new LinkedHashSet<>();
+
+    @GuardedBy("this")
     private @Nullable Lease turn;
+
+    @GuardedBy("this")
     private long sharedBytes;
 
     WorkMemory(ReplyMemory replies) {
@@ -68,10 +73,16 @@ public final class WorkMemory {
         private final long maxBytes;
         private final Duration patience;
 
-        // Guarded by this.
+        @GuardedBy("this")
         private long usedBytes;
+
+        @GuardedBy("this")
         private long reservedBytes;
+
+        @GuardedBy("this")
         private boolean refused;
+
+        @GuardedBy("this")
         private boolean closed;
 
         /** Completes when this lease may use the turn. Null until the lease asks for the turn. */
@@ -226,6 +237,7 @@ public final class WorkMemory {
     }
 
     /** Gives a free turn to the first waiting command, after a moment in which clients can read their replies. */
+    @GuardedBy("this")
     private void passTurn() {
         Iterator<Lease> first = waiting.iterator();
         if (turn == null && first.hasNext()) {

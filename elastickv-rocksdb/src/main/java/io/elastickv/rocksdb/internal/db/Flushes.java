@@ -1,5 +1,6 @@
 package io.elastickv.rocksdb.internal.db;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.storage.engine.StorageException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -39,7 +40,8 @@ public final class Flushes {
     private final AtomicBoolean watching = new AtomicBoolean();
     private volatile long backlog;
 
-    /** The number of images whose files have not been linked yet. Guarded by this. */
+    /** The number of images whose files have not been linked yet. */
+    @GuardedBy("this")
     private int pendingImages;
 
     Flushes(Databases node, Database database) {

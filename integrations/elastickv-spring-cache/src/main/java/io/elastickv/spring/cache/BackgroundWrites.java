@@ -2,6 +2,7 @@ package io.elastickv.spring.cache;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.shared.JdkTimer;
@@ -107,11 +108,22 @@ final class BackgroundWrites {
     private volatile boolean idle = true;
 
     // The monitor of this object guards the fields below and the fields of all Write objects.
+    @GuardedBy("this")
     private final Map<String, Write> waiting = new LinkedHashMap<>();
+
+    @GuardedBy("this")
     private final Map<String, Write> running = new HashMap<>();
+
+    @GuardedBy("this")
     private @Nullable Write waitingClear;
+
+    @GuardedBy("this")
     private @Nullable Write runningClear;
+
+    @GuardedBy("this")
     private long failures;
+
+    @GuardedBy("this")
     private boolean closed;
 
     BackgroundWrites(String name, Target target, CacheCounters counters, QueueBudget budget) {
@@ -243,6 +255,7 @@ final class BackgroundWrites {
         }
     }
 
+    @GuardedBy("this")
     private @Nullable Write lastWrite(String key) {
         Write last = waiting.getOrDefault(key, waitingClear);
         return last != null ? last : running.getOrDefault(key, runningClear);
@@ -331,6 +344,7 @@ final class BackgroundWrites {
      * and other nodes may have updated the key in the meantime. Storing the queued value could then leave outdated data
      * in the cache, whereas a removal causes only a cache miss.
      */
+    @GuardedBy("this")
     private @Nullable Bytes currentValue(Write write) {
         if (write.value != null && !write.started && write.failuresBefore != failures) {
             counters.skippedPuts.increment();

@@ -2,6 +2,7 @@ package io.elastickv.spring.cache;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
@@ -93,13 +94,28 @@ final class CacheMemory {
     private volatile long nextListingNanos = System.nanoTime();
 
     // The monitor of this object guards the fields below and the fields of all Account objects.
+    @GuardedBy("this")
     private long credit = LEAST_CREDIT;
+
+    @GuardedBy("this")
     private long spent;
+
+    @GuardedBy("this")
     private long inFlight;
+
+    @GuardedBy("this")
     private boolean cautious;
+
+    @GuardedBy("this")
     private long startedChecks;
+
+    @GuardedBy("this")
     private boolean checking;
+
+    @GuardedBy("this")
     private boolean closed;
+
+    @GuardedBy("this")
     private CompletableFuture<Boolean> nextResult = new CompletableFuture<>();
 
     CacheMemory(ElastickvNode node) {
@@ -189,6 +205,7 @@ final class CacheMemory {
          * measurement waits until at least one write has completed that the previous measurement did not cover.
          * Measuring earlier could show nothing new, because writes that are still in flight may not occupy memory yet.
          */
+        @GuardedBy("CacheMemory.this")
         private void checkIfDue() {
             if (startedChecks == 0 || (spentShare() >= 0.5 && spent > inFlight)) {
                 startCheck();
@@ -205,6 +222,7 @@ final class CacheMemory {
             }
         }
 
+        @GuardedBy("CacheMemory.this")
         private double spentShare() {
             return Math.max((double) spent / credit, (double) unmeasuredBytes / Math.max(LEAST_CREDIT, maxBytes / 4));
         }

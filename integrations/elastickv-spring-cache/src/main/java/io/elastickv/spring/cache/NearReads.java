@@ -1,5 +1,6 @@
 package io.elastickv.spring.cache;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.DistributedMap;
@@ -48,7 +49,7 @@ final class NearReads implements BackgroundWrites.Target {
     /** Null until the first read, because creating a cache manager must not contact the cluster. */
     private volatile @Nullable NearCache<Object, Value> cache;
 
-    /** Guarded by this. */
+    @GuardedBy("this")
     private boolean closed;
 
     NearReads(ElastickvNode node, String name, CacheSettings settings, NearCacheOptions options, CacheEntries entries) {

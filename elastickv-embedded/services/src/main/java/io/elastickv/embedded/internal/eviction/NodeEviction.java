@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.eviction;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.client.Store;
@@ -60,8 +61,11 @@ public final class NodeEviction implements KeyEviction {
     /** Null unless the policy evicts the least recently used keys. */
     private volatile @Nullable RecentUses uses;
 
-    // The last count of evictions and shortages that a waiting write has seen, and its time. Guarded by this.
+    // The last count of evictions and shortages that a waiting write has seen, and its time.
+    @GuardedBy("this")
     private long progress = -1;
+
+    @GuardedBy("this")
     private long progressNanos;
 
     /** Creates the service, registers its RPC handler, and lets the node's writes wait while eviction makes room. */

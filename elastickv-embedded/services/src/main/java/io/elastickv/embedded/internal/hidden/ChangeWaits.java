@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.hidden;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeySlot;
@@ -92,18 +93,18 @@ final class ChangeWaits {
             byTicket.put(wait.ticket, wait);
             unsent.add(wait);
         }
-
-        boolean isCurrent() {
-            return setsByFirstSlot.get(firstSlot) == this;
-        }
     }
 
     private final Store store;
     private final Store callbacks;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final Map<Subject, Wait> waits = new HashMap<>();
+
+    @GuardedBy("this")
     private final NavigableMap<Integer, WaitSet> setsByFirstSlot = new TreeMap<>();
+
+    @GuardedBy("this")
     private long lastTicket;
 
     /** @param store the store whose executor completes the callers' futures */
@@ -113,6 +114,7 @@ final class ChangeWaits {
     }
 
     /** Implements {@link io.elastickv.embedded.internal.shared.NodeInternals#awaitChange}. */
+    @SuppressWarnings("GuardedBy") // update runs its argument with the lock held.
     CompletableFuture<@Nullable Void> await(Bytes key, long version) {
         try {
             ApiMapping.checkKey(key);
@@ -148,7 +150,8 @@ final class ChangeWaits {
         effects.forEach(Runnable::run);
     }
 
-    @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
+    // Futures are compared by identity, and update runs its argument with the lock held.
+    @SuppressWarnings({"CollectionUndefinedEquality", "GuardedBy"})
     private void leave(Subject subject, CompletableFuture<@Nullable Void> caller) {
         update(effects -> {
             Wait wait = waits.get(subject);
@@ -165,6 +168,7 @@ final class ChangeWaits {
     }
 
     /** Returns the wait set that covers a slot, and creates the wait set if there is none. */
+    @GuardedBy("this")
     private WaitSet setOf(int slot) {
         Map.Entry<Integer, WaitSet> below = setsByFirstSlot.floorEntry(slot);
         int firstFree = below == null ? 0 : below.getValue().lastSlot + 1;
@@ -182,6 +186,7 @@ final class ChangeWaits {
     }
 
     /** Sends the queries that are due. At most one query with additions and one poll are in flight for a wait set. */
+    @GuardedBy("this")
     private void sendQueries(WaitSet set, List<Runnable> effects) {
         if (set.paused) {
             return;
@@ -211,6 +216,7 @@ final class ChangeWaits {
         return items;
     }
 
+    @SuppressWarnings("GuardedBy") // update runs its argument with the lock held.
     private void send(WaitSet set, KeyWaitQuery query, List<Runnable> effects) {
         effects.add(() -> Futures.consume(
                 store.withTimeout(QUERY_TIMEOUT).readSince(ClusterFeature.KEY_WAITS, query, KeyWaitAnswer.class),
@@ -218,8 +224,9 @@ final class ChangeWaits {
                 failure -> update(next -> failed(set, Futures.cause(failure), next))));
     }
 
+    @GuardedBy("this")
     private void answered(WaitSet set, KeyWaitQuery query, KeyWaitAnswer answer, List<Runnable> effects) {
-        if (!set.isCurrent()) {
+        if (!isCurrent(set)) {
             return;
         }
         for (Long ticket : answer.changed()) {
@@ -242,13 +249,15 @@ final class ChangeWaits {
         sendQueries(set, effects);
     }
 
+    @GuardedBy("this")
     private void end(Wait wait, Consumer<CompletableFuture<@Nullable Void>> completion, List<Runnable> effects) {
         waits.remove(wait.subject);
         wait.callers.forEach(caller -> effects.add(() -> callbacks.callback(() -> completion.accept(caller))));
     }
 
+    @GuardedBy("this")
     private void failed(WaitSet set, Throwable failure, List<Runnable> effects) {
-        if (!set.isCurrent()) {
+        if (!isCurrent(set)) {
             return;
         }
         if (store.hasEnded() || !store.isActive(ClusterFeature.KEY_WAITS)) {
@@ -267,6 +276,8 @@ final class ChangeWaits {
      * shard has been split since, those slots now belong to another shard, and their keys go into a second new wait
      * set.
      */
+    @GuardedBy("this")
+    @SuppressWarnings("GuardedBy") // update runs its argument with the lock held.
     private void replace(WaitSet old, int lastSlot, long pauseNanos, List<Runnable> effects) {
         List<WaitSet> parts = new ArrayList<>(List.of(new WaitSet(old.firstSlot, lastSlot)));
         if (lastSlot < old.lastSlot) {
@@ -285,5 +296,10 @@ final class ChangeWaits {
                         sendQueries(part, next);
                     })));
         }
+    }
+
+    @GuardedBy("this")
+    private boolean isCurrent(WaitSet set) {
+        return setsByFirstSlot.get(set.firstSlot) == set;
     }
 }

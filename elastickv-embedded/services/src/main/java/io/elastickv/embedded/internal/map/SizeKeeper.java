@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.map;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.Futures;
 import java.util.concurrent.CompletableFuture;
@@ -79,24 +80,32 @@ final class SizeKeeper {
     /** The number of entries by which the map may exceed its maximum size before writers on this node must wait. */
     private final long slack;
 
-    // The remaining fields are guarded by this.
-
     /** The urgency with which the next count was scheduled, or null if no count is due. */
+    @GuardedBy("this")
     private @Nullable Urgency scheduled;
 
+    @GuardedBy("this")
     private boolean counting;
+
+    @GuardedBy("this")
     private Runnable cancelPause = () -> {};
 
     /** The number of entries that this node has written since the last count began. */
+    @GuardedBy("this")
     private long uncounted;
 
     /** The number of entries above the maximum size that remained after the last count and eviction. */
+    @GuardedBy("this")
     private long excess;
 
     /** The number of entries that the map had room for at the last count, or 0 before the first count. */
+    @GuardedBy("this")
     private long free;
 
+    @GuardedBy("this")
     private boolean failing;
+
+    @GuardedBy("this")
     private CompletableFuture<Boolean> room = new CompletableFuture<>();
 
     SizeKeeper(Store store, long maxEntries, MapEviction eviction, Consumer<SizeKeeper> onIdle) {
@@ -119,6 +128,7 @@ final class SizeKeeper {
         return isFull() ? room : ROOM;
     }
 
+    @GuardedBy("this")
     private Urgency urgency() {
         if (!failing && excess + uncounted >= slack / 2) {
             return Urgency.HIGH;
@@ -130,10 +140,12 @@ final class SizeKeeper {
      * Returns whether writers must wait for eviction. Writers never wait while the map's entries cannot be counted,
      * because one unavailable shard must not delay the writes to all other shards.
      */
+    @GuardedBy("this")
     private boolean isFull() {
         return !failing && excess + uncounted >= slack;
     }
 
+    @GuardedBy("this")
     private void countLater(long leastPauseNanos) {
         cancelPause.run();
         if (!store.hasEnded()) {
@@ -189,6 +201,7 @@ final class SizeKeeper {
         return takeRoom();
     }
 
+    @GuardedBy("this")
     private CompletableFuture<Boolean> takeRoom() {
         CompletableFuture<Boolean> taken = room;
         room = new CompletableFuture<>();

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.queue;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.CodecException;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.embedded.internal.client.Store;
@@ -37,9 +38,13 @@ final class HeldMessage<T> implements StoreMessage.Holder {
     private final Store store;
     private final Lease lease;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private State state = State.WAITING;
+
+    @GuardedBy("this")
     private long limitNanos;
+
+    @GuardedBy("this")
     private Runnable cancelTimer = () -> {};
 
     /** Repeats the latest rejection that the handler has asked for. Null if the handler has not asked for one. */

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.queue;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.NotAppliedException;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.Futures;
@@ -24,15 +25,23 @@ final class Lease {
     private final StoreMessage<?> message;
     private final long visibilityNanos;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private long hiddenUntilNanos;
+
+    @GuardedBy("this")
     private int extensionsInFlight;
+
+    @GuardedBy("this")
     private boolean ended;
 
     /** Whether this node may have ended the delivery without learning of it, so that a stale receipt is no surprise. */
+    @GuardedBy("this")
     private boolean mayBeSettled;
 
+    @GuardedBy("this")
     private boolean usedInTransaction;
+
+    @GuardedBy("this")
     private long transactionDeadlineNanos;
 
     Lease(Store store, StoreMessage<?> message, long visibilityMillis, long receiveBeganNanos) {

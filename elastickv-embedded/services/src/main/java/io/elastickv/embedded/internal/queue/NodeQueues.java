@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.queue;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.Codec;
 import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.OverloadedException;
@@ -72,8 +73,10 @@ public final class NodeQueues {
     private final Map<String, QueueCalls> callsByName = new ConcurrentHashMap<>();
     private final AtomicLong pendingBytes = new AtomicLong();
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final Set<Receiver> receivers = new LinkedHashSet<>();
+
+    @GuardedBy("this")
     private boolean closing;
 
     /**

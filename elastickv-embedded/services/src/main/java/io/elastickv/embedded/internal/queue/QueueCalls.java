@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.queue;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.OverloadedException;
@@ -53,31 +54,46 @@ public final class QueueCalls {
     private final Store store;
     private final QueueKeys keys;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final Deque<PendingOperation<Enqueue, Long>> enqueues = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private final Deque<PendingOperation<Settlement, Boolean>> settlements = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private final Set<WaitingConsumer> waiters = new LinkedHashSet<>();
 
     /** The waiters for which no call has confirmed yet that the queue is empty. Their timeout cannot end the wait. */
+    @GuardedBy("this")
     private final Set<WaitingConsumer> unchecked = new LinkedHashSet<>();
 
     /** The number of waiters that have been added. */
+    @GuardedBy("this")
     private long arrivals;
 
+    @GuardedBy("this")
     private boolean mayHaveMessages;
+
+    @GuardedBy("this")
     private boolean skipEnqueues;
+
+    @GuardedBy("this")
     private boolean retired;
 
     /** Completes when the call in flight has ended and its messages are handed over. Null if there is no call. */
+    @GuardedBy("this")
     private @Nullable CompletableFuture<Boolean> calling;
 
     /** The failure of the latest call, or null if that call succeeded. */
+    @GuardedBy("this")
     private @Nullable Throwable lastFailure;
 
     /** The value of {@link #arrivals} at the last failure. A waiter that arrived later gets a call of its own. */
+    @GuardedBy("this")
     private long arrivalsBeforeFailure;
 
     /** Delays the next call briefly, until the callers that were answered last have submitted their next operations. */
+    @GuardedBy("this")
     private BatchTrigger gathering;
 
     private volatile Runnable stopSleeping = () -> {};
@@ -182,6 +198,7 @@ public final class QueueCalls {
     }
 
     /** Collects the next call. Operations that are too close to their deadline are moved to {@code late} instead. */
+    @GuardedBy("this")
     private @Nullable CombinedCall nextCall(List<CompletableFuture<?>> late) {
         long nowNanos = store.nanoTime();
         long timeoutNanos = store.timeout().toNanos();

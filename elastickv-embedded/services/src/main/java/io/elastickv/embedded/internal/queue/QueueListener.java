@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.queue;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.QueueMessage;
 import io.elastickv.api.UnavailableException;
@@ -30,8 +31,10 @@ final class QueueListener<T> implements DistributedQueue.Listener, NodeQueues.Re
     /** Completes when a call of {@link #close} has stopped waiting, so that later calls do not wait again. */
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final Set<Turn> turns = new LinkedHashSet<>();
+
+    @GuardedBy("this")
     private boolean stopped;
 
     /** One worker's work on one message, from the start of the receive to the end of the handler. */

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.queue;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.CodecException;
 import io.elastickv.api.QueueMessage;
 import io.elastickv.embedded.internal.client.Store;
@@ -28,11 +29,14 @@ final class Receive<T, R> implements NodeQueues.Receiver {
     private final Executor executor;
     private final Function<List<QueueMessage<T>>, R> toResult;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private @Nullable WaitingConsumer waiter;
+
+    @GuardedBy("this")
     private boolean ended;
 
     /** The messages that have been received, but not yet passed to the application, rejected or returned. */
+    @GuardedBy("this")
     private final List<StoreMessage<T>> held = new ArrayList<>();
 
     /** @param executor decodes the messages and completes the result */

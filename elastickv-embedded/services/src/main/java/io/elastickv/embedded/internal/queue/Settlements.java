@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.queue;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
@@ -21,7 +22,8 @@ final class Settlements {
 
     private final Store store;
 
-    /** The name of the queue for each settlement in progress. Guarded by this. */
+    /** The name of the queue for each settlement in progress. */
+    @GuardedBy("this")
     private final Map<CompletableFuture<Boolean>, String> unfinished = new LinkedHashMap<>();
 
     /** @param store runs timers on any thread */

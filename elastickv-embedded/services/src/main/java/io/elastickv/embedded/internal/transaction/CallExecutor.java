@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.transaction;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.KeySlot;
@@ -71,8 +72,10 @@ public final class CallExecutor {
      */
     private final Object callerGate = new Object();
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final CallQueues queues = new CallQueues();
+
+    @GuardedBy("this")
     private long arrivals;
 
     public CallExecutor(Store store, Coordinators coordinators) {
@@ -95,6 +98,7 @@ public final class CallExecutor {
     }
 
     /** Returns whether an unanswered call on this node has declared one of the keys. */
+    @SuppressWarnings("GuardedBy") // isInUse only reads a concurrent map.
     public boolean isBusy(List<Bytes> keys) {
         return keys.stream().anyMatch(queues::isInUse);
     }
@@ -283,6 +287,7 @@ public final class CallExecutor {
         return call.kind.isShared() ? call.keys : List.of();
     }
 
+    @GuardedBy("this")
     private ConflictHistory newHistory() {
         return ConflictHistory.empty(++arrivals, coordinators.nowMillis());
     }
@@ -406,6 +411,8 @@ public final class CallExecutor {
      * Makes the next batch of a queue wait for more calls. The answered callers will probably call again with the same
      * keys. Those keys stay assigned to the queue during the wait, so that the new calls find the queue.
      */
+    @GuardedBy("this")
+    @SuppressWarnings("GuardedBy") // The trigger calls its function with the lock held.
     private BatchTrigger gather(CallQueue queue, Collection<Bytes> keys, int expectedCalls) {
         queues.retain(keys, queue);
         queue.gathering = new BatchTrigger(this, store::after, fired -> {

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.transaction;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.routing.Backlog;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -16,10 +17,11 @@ final class LimitedExecutor {
     /** The executor for one transaction call. The call may have at most one waiting task at a time. */
     final class Client implements Executor {
 
-        /** Guarded by the enclosing instance. */
+        @GuardedBy("LimitedExecutor.this")
         private boolean hasSubmitted;
 
-        /** The place of the first run, if that run had to wait. Guarded by the enclosing instance. */
+        /** The place of the first run, if that run had to wait. */
+        @GuardedBy("LimitedExecutor.this")
         private Backlog.@Nullable Entry<Runnable> firstRun;
 
         private final long startNanos = nanos.getAsLong();
@@ -65,9 +67,13 @@ final class LimitedExecutor {
     private final int limit;
     private final LongSupplier nanos;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final Backlog<Runnable> firstRuns = new Backlog<>();
+
+    @GuardedBy("this")
     private final Map<Client, Runnable> repeatedRuns = new LinkedHashMap<>();
+
+    @GuardedBy("this")
     private int running;
 
     LimitedExecutor(Executor threads, int limit, LongSupplier nanos) {

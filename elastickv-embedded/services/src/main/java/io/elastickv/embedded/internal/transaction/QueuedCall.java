@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.transaction;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.Fence;
@@ -77,8 +78,10 @@ final class QueuedCall<T extends @Nullable Object> {
     private final Function<DraftTransaction, T> body;
     private volatile @Nullable Run<T> lastRun;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private boolean committing;
+
+    @GuardedBy("this")
     private boolean expired;
 
     /**

@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.command.admin;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.CommandDescriptions;
 import io.elastickv.redis.internal.command.CommandSpec;
@@ -28,8 +29,11 @@ public final class CommandCommands {
 
     private final CommandTable table;
 
-    // All clients share these large replies. Guarded by this.
+    // All clients share these large replies.
+    @GuardedBy("this")
     private @Nullable Reply allInfos;
+
+    @GuardedBy("this")
     private @Nullable Reply allDocs;
 
     public CommandCommands(CommandTable table) {

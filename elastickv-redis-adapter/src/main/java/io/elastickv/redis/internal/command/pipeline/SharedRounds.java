@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.command.pipeline;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.common.BatchTrigger;
 import io.elastickv.redis.internal.command.Futures;
 import java.util.ArrayDeque;
@@ -50,15 +51,21 @@ final class SharedRounds<T, R> {
     private final int maxRunning;
     private final ScheduledExecutorService executor;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final ArrayDeque<Waiting<T>> waiting = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private long waitingKeys;
+
+    @GuardedBy("this")
     private long waitingBytes;
 
     /** The trigger of the next round if that round is waiting for more work, and otherwise null. */
+    @GuardedBy("this")
     private @Nullable BatchTrigger gathering;
 
     /** The number of rounds that are running or about to start. */
+    @GuardedBy("this")
     private int running;
 
     SharedRounds(Operation<T, R> operation, int maxRunning, ScheduledExecutorService executor) {
@@ -74,8 +81,9 @@ final class SharedRounds<T, R> {
             waiting.add(new Waiting<>(work, keys, bytes));
             waitingKeys += keys;
             waitingBytes += bytes;
-            if (gathering != null) {
-                start = gathering.countArrival() || isRoundFull() ? gathering::fire : null;
+            BatchTrigger next = gathering;
+            if (next != null) {
+                start = next.countArrival() || isRoundFull() ? next::fire : null;
             } else if (running < maxRunning && waiting.size() == 1) {
                 // If other work was already waiting, then a round is going to start and will take this work too.
                 running++;
@@ -87,6 +95,7 @@ final class SharedRounds<T, R> {
         }
     }
 
+    @GuardedBy("this")
     private boolean isRoundFull() {
         return waitingKeys >= MAX_KEYS || waitingBytes >= MAX_BYTES;
     }
@@ -100,6 +109,7 @@ final class SharedRounds<T, R> {
         }
     }
 
+    @SuppressWarnings("GuardedBy") // The trigger calls its function with the lock held.
     private void startRound() {
         List<T> round = takeRound();
         if (round.isEmpty()) {

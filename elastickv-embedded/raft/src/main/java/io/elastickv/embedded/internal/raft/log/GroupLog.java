@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.core.model.EntryKind;
 import io.elastickv.embedded.internal.raft.core.model.HardState;
@@ -26,13 +27,17 @@ public final class GroupLog {
      */
     private GroupState pending = new GroupState();
 
-    /** The state that results from the durable records. Guarded by this. */
+    /** The state that results from the durable records. */
+    @GuardedBy("this")
     private GroupState durable = new GroupState();
 
-    /** Guarded by this, as are all the following fields. */
+    @GuardedBy("this")
     private final SparseIndex positions;
 
+    @GuardedBy("this")
     private final List<LogEntry> configurations = new ArrayList<>();
+
+    @GuardedBy("this")
     private long forgottenUpToTerm;
 
     /**
@@ -46,10 +51,16 @@ public final class GroupLog {
      *   <li>loss or recovery of entries
      * </ul>
      */
+    @GuardedBy("this")
     private long hardStateSegment;
 
+    @GuardedBy("this")
     private long commitSegment;
+
+    @GuardedBy("this")
     private long baseSegment;
+
+    @GuardedBy("this")
     private long memorySegment;
 
     GroupLog(int groupId, NodeLog log) {

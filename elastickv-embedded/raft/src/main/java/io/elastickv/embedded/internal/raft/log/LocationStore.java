@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -61,7 +62,8 @@ final class LocationStore {
     private final BitSet usedSlots = new BitSet();
     private volatile @Nullable NodeFile file;
 
-    /** The pages by number. Guarded by this. */
+    /** The pages by number. */
+    @GuardedBy("this")
     private final NavigableMap<Long, Page> pages = new TreeMap<>();
 
     private long nextPage;

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.transaction.commit;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
@@ -58,14 +59,19 @@ public final class KeyLocks implements AutoCloseable {
     private final Map<Bytes, Purpose> requested = new HashMap<>();
     private volatile boolean contended;
 
-    // The remaining fields are guarded by this object's monitor. When the node closes, another thread may release the
-    // locks while the attempt is still using them.
+    // When the node closes, another thread may release the locks while the attempt is still using them.
 
     /** The slot ranges of the shards in which the attempt may hold locks, by first slot. */
+    @GuardedBy("this")
     private final NavigableMap<Integer, SlotRange> shards = new TreeMap<>();
 
+    @GuardedBy("this")
     private final List<TwoPhaseCommit> intents = new ArrayList<>();
+
+    @GuardedBy("this")
     private @Nullable Runnable cancelOnClose;
+
+    @GuardedBy("this")
     private boolean closed;
 
     public KeyLocks(Store store, Coordinator coordinator, long deadlineNanos) {
@@ -163,6 +169,7 @@ public final class KeyLocks implements AutoCloseable {
         return part.prepare().thenApply(Optional::isEmpty);
     }
 
+    @GuardedBy("this")
     private void releaseWhenNodeCloses() {
         if (cancelOnClose == null) {
             cancelOnClose = coordinator.onClose(this::release);

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.transaction.commit;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.NotAppliedException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.Store;
@@ -53,7 +54,8 @@ public final class TwoPhaseCommit {
     /** The encoded size of all parts. */
     private final long bytes;
 
-    /** The slots that have an intent or may get one. Guarded by itself. */
+    /** The slots that have an intent or may get one. */
+    @GuardedBy("itself")
     private final BitSet prepared = new BitSet();
 
     /**

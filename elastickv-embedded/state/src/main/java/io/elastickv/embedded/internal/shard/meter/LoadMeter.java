@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.shard.meter;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -61,20 +62,46 @@ public final class LoadMeter {
     private int untilTimed = TIMED_ONE_IN;
     private final AtomicLong applyNanos = new AtomicLong();
 
-    // Guarded by this.
+    @GuardedBy("this")
     private boolean begun;
+
+    @GuardedBy("this")
     private long rolledNanos;
+
+    @GuardedBy("this")
     private long[] lastReads;
+
+    @GuardedBy("this")
     private long[] lastWrites;
+
+    @GuardedBy("this")
     private long lastApplyNanos;
+
+    @GuardedBy("this")
     private long lastChanges = -1;
+
+    @GuardedBy("this")
     private double[] reads;
+
+    @GuardedBy("this")
     private double[] writes;
+
+    @GuardedBy("this")
     private double steadyReads;
+
+    @GuardedBy("this")
     private double steadyWrites;
+
+    @GuardedBy("this")
     private double readBytes;
+
+    @GuardedBy("this")
     private double writeBytes;
+
+    @GuardedBy("this")
     private double applying;
+
+    @GuardedBy("this")
     private MeterReading reading = MeterReading.NONE;
 
     /** Creates a meter for the given range of slots. */
@@ -206,6 +233,7 @@ public final class LoadMeter {
         return reading;
     }
 
+    @GuardedBy("this")
     private void average(double seconds, SlotCounters present, long[] readSums, long[] writeSums, long applySum) {
         double fast = 1 - Math.exp(-seconds / FAST_SECONDS);
         int size = present.size;
@@ -249,6 +277,7 @@ public final class LoadMeter {
         reading = keysUnknown ? all.withoutSlots() : all;
     }
 
+    @GuardedBy("this")
     private void averageTotals(
             double seconds, double readRate, double writeRate, long bytesRead, long bytesWritten, long nanosApplied) {
         double fast = 1 - Math.exp(-seconds / FAST_SECONDS);
@@ -265,6 +294,7 @@ public final class LoadMeter {
         return next < NEGLIGIBLE ? 0 : next;
     }
 
+    @GuardedBy("this")
     private MeterReading read(int first, List<MeterReading.Key> keys) {
         int loaded = 0;
         double readTotal = 0;
@@ -288,6 +318,7 @@ public final class LoadMeter {
         return read(readTotal, writeTotal, slots, slotReads, slotWrites, keys);
     }
 
+    @GuardedBy("this")
     private MeterReading read(
             double readTotal,
             double writeTotal,
@@ -397,7 +428,8 @@ public final class LoadMeter {
         return reading;
     }
 
-    /** Copies the measurements of this meter's slots from {@code other}. The caller holds the lock of {@code other}. */
+    /** Copies the measurements of this meter's slots from {@code other}. */
+    @SuppressWarnings("GuardedBy") // The caller holds the lock of the other meter.
     private synchronized void copyFrom(LoadMeter other) {
         SlotCounters theirs = other.counters;
         int first = counters.first;
@@ -420,6 +452,7 @@ public final class LoadMeter {
      * is multiplied by {@code part}. {@code part} is the fraction of the other meter's operations that went to this
      * meter's slots.
      */
+    @SuppressWarnings("GuardedBy") // The caller holds the lock of the other meter.
     private synchronized void shareOf(LoadMeter other, double part) {
         steadyReads = other.steadyReads;
         steadyWrites = other.steadyWrites;

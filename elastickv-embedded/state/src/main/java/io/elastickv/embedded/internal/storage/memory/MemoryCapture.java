@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.storage.memory;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.storage.CaptureBound;
 import io.elastickv.embedded.internal.storage.StoreCapture;
@@ -40,10 +41,8 @@ final class MemoryCapture implements StoreCapture {
     private volatile @Nullable String failure;
     private volatile boolean closed;
 
-    /**
-     * The old versions of large values. They are kept in a bucket because they could exhaust a small heap. Guarded by
-     * this object's monitor.
-     */
+    /** The old versions of large values. They are kept in a bucket because they could exhaust a small heap. */
+    @GuardedBy("this")
     private @Nullable Bucket largeValues;
 
     /**
