@@ -84,9 +84,6 @@ public interface ClientState {
     /** Returns the adapter's end of the connection as {@code host:port}. */
     String localAddress();
 
-    /** Returns the local address that the client connected to, or null if it is not an IP socket address. */
-    java.net.@Nullable InetSocketAddress localSocketAddress();
-
     /** Restores the state of a new connection. */
     void reset();
 

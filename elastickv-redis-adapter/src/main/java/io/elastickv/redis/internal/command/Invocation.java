@@ -140,11 +140,6 @@ public final class Invocation extends Arguments {
         return script != null;
     }
 
-    /** Returns whether the command has waited, and now runs again because a key has changed. */
-    public boolean wasBlocked() {
-        return wokenBy() != null;
-    }
-
     /** Returns whether the command may wait, which is not the case in {@code MULTI} and in scripts. */
     public boolean mayBlock() {
         return script == null && execution.request().mayBlock();

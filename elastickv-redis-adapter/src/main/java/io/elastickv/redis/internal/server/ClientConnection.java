@@ -390,9 +390,4 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
         parser.authenticated(value);
         OutputLimits.apply(Objects.requireNonNull(context).channel(), value);
     }
-
-    @Override
-    public int unfinished() {
-        return pipeline == null ? 0 : pipeline.unfinished();
-    }
 }

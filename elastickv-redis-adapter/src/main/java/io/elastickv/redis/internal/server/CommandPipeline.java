@@ -170,10 +170,6 @@ final class CommandPipeline {
         return closing;
     }
 
-    int unfinished() {
-        return unfinished;
-    }
-
     /** Accepts a command. The caller must call {@link #drain()} after submitting the last available command. */
     void submit(byte[][] arguments) {
         PendingCall call = new PendingCall(this, arguments);

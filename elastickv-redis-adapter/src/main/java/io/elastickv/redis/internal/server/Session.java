@@ -31,9 +31,6 @@ final class Session implements ClientState, Subscriber.Client {
 
         /** Notifies the connection that its command has started to wait for data. May be called from any thread. */
         void startedWaiting();
-
-        /** Returns the number of commands in flight. */
-        int unfinished();
     }
 
     private final long id;
@@ -224,11 +221,6 @@ final class Session implements ClientState, Subscriber.Client {
     @Override
     public String localAddress() {
         return text(local);
-    }
-
-    @Override
-    public @Nullable InetSocketAddress localSocketAddress() {
-        return local instanceof InetSocketAddress inet ? inet : null;
     }
 
     public static String text(SocketAddress address) {

@@ -41,17 +41,6 @@ record FunctionRequest(
 
     private static final List<Integer> KINDS = List.of(0, 1, 2);
 
-    /** Creates a call with the limits of the public API. */
-    FunctionRequest(
-            String name,
-            boolean transactional,
-            List<Bytes> keys,
-            Bytes argument,
-            long timeoutNanos,
-            @Nullable CallId id) {
-        this(name, transactional, false, keys, argument, timeoutNanos, id);
-    }
-
     FunctionRequest copy(long remainingNanos, @Nullable CallId callId) {
         return new FunctionRequest(name, transactional, internal, keys, argument, remainingNanos, callId);
     }

@@ -19,7 +19,7 @@ final class FunctionProtocolTest {
 
     private static final Bytes KEY = Bytes.utf8("k");
     private static final FunctionRequest WITH_ID = new FunctionRequest(
-            "f", true, List.of(KEY, Bytes.utf8("l")), Bytes.utf8("a"), 5, new CallId(1, 2, 3, 4, true));
+            "f", true, false, List.of(KEY, Bytes.utf8("l")), Bytes.utf8("a"), 5, new CallId(1, 2, 3, 4, true));
 
     private static String hex(FunctionRequest request) {
         return HexFormat.of().formatHex(ByteWriter.encode(request));
@@ -27,7 +27,7 @@ final class FunctionProtocolTest {
 
     @Test
     void requestsKeepTheirBytes() {
-        FunctionRequest released = new FunctionRequest("f", false, List.of(KEY), Bytes.utf8("a"), 5, null);
+        FunctionRequest released = new FunctionRequest("f", false, false, List.of(KEY), Bytes.utf8("a"), 5, null);
         assertThat(hex(released)).isEqualTo("01" + "000166" + "016b" + "0161" + "0000000000000005");
         assertThat(hex(WITH_ID))
                 .isEqualTo("02" + "000166" + "0102" + "016b016c" + "0161" + "0000000000000005" + "0000000000000001"

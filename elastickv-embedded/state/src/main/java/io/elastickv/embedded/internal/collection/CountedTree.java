@@ -181,10 +181,6 @@ public final class CountedTree {
         }
     }
 
-    public void clear() {
-        removeRange(0, size);
-    }
-
     /**
      * Returns the entries from a position to the last entry, or to the first entry if {@code reverse} is true. There
      * are no entries if the position is outside the tree. The tree must not be changed during the iteration.

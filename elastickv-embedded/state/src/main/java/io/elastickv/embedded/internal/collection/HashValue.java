@@ -82,9 +82,4 @@ public final class HashValue {
     public List<Entry> sample(long count, RandomGenerator random) {
         return table.sample(count, random);
     }
-
-    /** Returns the name of the encoding that Redis would use for this hash. */
-    public String encoding() {
-        return table.isOrdered() ? "listpack" : "hashtable";
-    }
 }

@@ -34,11 +34,6 @@ public final class LoadedState implements AutoCloseable {
         this.remembered = remembered;
     }
 
-    /** Returns the manifest of the checkpoint that the state was read from. */
-    public CheckpointManifest manifest() {
-        return manifest;
-    }
-
     /** Returns the index of the last log entry that the state includes. */
     public long index() {
         return manifest.index();

@@ -58,11 +58,6 @@ public final class Databases {
         return HiddenKeys.isHidden(storeKey) ? HiddenKeys.nameOf(storeKey) : UnsafeBytes.array(storeKey);
     }
 
-    /** Returns the index of the database that a store key belongs to. */
-    public static int indexOf(Bytes storeKey) {
-        return HiddenKeys.spaceOf(storeKey);
-    }
-
     /** Returns the space of {@link HiddenKeys} that holds the keys of a database. */
     public static byte space(int database) {
         return database == 0 ? HiddenKeys.VISIBLE : HiddenKeys.database(database);

@@ -66,11 +66,6 @@ public record ReplicaKey(String directory, long version) {
                 : new ReplicaKey(text.substring(0, dot), Long.parseLong(text.substring(dot + 1)));
     }
 
-    /** Returns whether the replica was created when the cluster was formed. */
-    public boolean isInitial() {
-        return version == 0;
-    }
-
     /** Returns whether the replica is in the data directory {@code nodeId}. */
     public boolean isIn(String nodeId) {
         return directory.equals(directoryOf(nodeId));

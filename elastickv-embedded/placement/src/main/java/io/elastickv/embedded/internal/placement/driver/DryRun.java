@@ -20,28 +20,4 @@ public record DryRun(Plan shards, Plan catalog, List<CatalogOperation> running, 
         running = List.copyOf(running);
         progress = Map.copyOf(progress);
     }
-
-    /** Returns a report with one line for each operation and for each problem that the plan leaves unresolved. */
-    public String describe() {
-        StringBuilder text = new StringBuilder(shards.describe());
-        catalog.operations()
-                .forEach(step -> text.append("do ")
-                        .append(step.operation().description())
-                        .append(" (")
-                        .append(step.rule())
-                        .append("): ")
-                        .append(step.reason())
-                        .append('\n'));
-        for (CatalogOperation operation : running) {
-            text.append("running ")
-                    .append(operation.id())
-                    .append(": ")
-                    .append(operation.operation().description())
-                    .append(", ")
-                    .append(operation.at().phase());
-            String how = progress.get(operation.id());
-            text.append(how == null || how.isEmpty() ? "" : ": " + how).append('\n');
-        }
-        return text.toString();
-    }
 }

@@ -289,7 +289,7 @@ class ClusterLayoutTest {
                 .isEqualTo("00112233");
         assertThat(ReplicaKey.added("ffeeddccbbaa", 17).text()).isEqualTo("ffeeddcc.17");
         assertThat(ReplicaKey.parse("ffeeddcc.17").isIn("ffeeddccbbaa")).isTrue();
-        assertThat(ReplicaKey.parse("ffeeddcc.17").isInitial()).isFalse();
+        assertThat(ReplicaKey.parse("ffeeddcc.17").version()).isEqualTo(17);
         for (String bad : List.of("", ".", "ffeeddcc.", "ffeeddcc.x", "ffeeddccb", "a.1234567890123456789", "a b")) {
             assertThatIllegalArgumentException().isThrownBy(() -> ReplicaKey.parse(bad));
         }

@@ -712,7 +712,7 @@ class PlacementDriverTest {
         assertThat(rig.begun).isEmpty();
         DryRun plan = rig.driver.plan(rig.world.now);
         assertThat(plan.shards().operations()).isEmpty();
-        assertThat(plan.describe()).contains("automation is OFF").contains("n1 has been down");
+        assertThat(plan.shards().describe()).contains("automation is OFF").contains("n1 has been down");
         assertThat(rig.state().nodes()).hasSize(4);
         rig.request(new PlacementRequest.SetAutomation(AutomationSwitches.REPAIRS));
         rig.settle(2000, 60);
@@ -731,7 +731,8 @@ class PlacementDriverTest {
         rig.rounds(8);
         DryRun plan = rig.driver.plan(rig.world.now);
         assertThat(plan.shards().operations()).isEmpty();
-        assertThat(plan.describe()).containsPattern("node n7 is not empty: the current replicas of .* are not known");
+        assertThat(plan.shards().describe())
+                .containsPattern("node n7 is not empty: the current replicas of .* are not known");
         assertThat(rig.state().nodes()).containsKey("n7");
     }
 

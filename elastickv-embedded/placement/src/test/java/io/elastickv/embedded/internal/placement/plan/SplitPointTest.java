@@ -129,8 +129,9 @@ final class SplitPointTest {
             assertThat(child.size()).isLessThan(slots.length);
             assertThat(Arrays.stream(loads, child.first(), child.last() + 1).sum() / known.total())
                     .isCloseTo(point.part(), within(1e-9));
-            if (known.of(known.hottest()) > known.total() / 2) {
-                assertThat(child).isEqualTo(new SlotRange(known.hottest(), known.hottest()));
+            int hottest = IntStream.of(slots).reduce(0, (a, b) -> loads[b] > loads[a] ? b : a);
+            if (known.of(hottest) > known.total() / 2) {
+                assertThat(child).isEqualTo(new SlotRange(hottest, hottest));
             } else {
                 assertThat(point.part()).isCloseTo(wanted, within(Math.max(closest, wanted / 10) + 1e-9));
             }

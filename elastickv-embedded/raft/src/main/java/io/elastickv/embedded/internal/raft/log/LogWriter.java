@@ -57,7 +57,6 @@ final class LogWriter implements Runnable {
     private final GroupCommit commit;
     private final NodeRecord opened;
     private final CommitDelay delay = new CommitDelay();
-    private final boolean delaying;
 
     /** The writer thread. This field and {@link #role} are null if the log runs without threads for a simulation. */
     private final @Nullable Thread thread;
@@ -87,7 +86,6 @@ final class LogWriter implements Runnable {
         this.opened = opened;
         release = new SegmentRelease(log, files, segments, opened);
         commit = new GroupCommit(options, log, files, segments, release);
-        delaying = options.commitDelay();
         shortage = new HeapShortage(options.nodeName());
         if (options.stepping()) {
             thread = null;
@@ -304,7 +302,7 @@ final class LogWriter implements Runnable {
 
     /** Waits for more batches if the log is under load; see {@link CommitDelay}. */
     private void delay() {
-        long nanos = delaying && !closing ? delay.nanos(commit.lastRecords(), commit.lastNanos()) : 0;
+        long nanos = closing ? 0 : delay.nanos(commit.lastRecords(), commit.lastNanos());
         if (nanos > 0) {
             int before = queue.size();
             LockSupport.parkNanos(this, nanos);

@@ -28,7 +28,6 @@ import java.util.function.Supplier;
  * @param stepping whether the log runs without threads and works only in {@link NodeLog#step}, for simulations
  * @param bootId supplies the identifier of the operating system's current boot, or an empty string if it is unknown. A
  *     changed identifier means that unsynced writes may be lost. The supplier is called once, when the log is opened.
- * @param commitDelay whether the writer thread waits for more batches under load; disabled only to measure the benefit
  * @param nanos the monotonic clock with which the log measures the disk's latency
  */
 public record NodeLogOptions(
@@ -43,7 +42,6 @@ public record NodeLogOptions(
         int maxSpareSegments,
         boolean stepping,
         Supplier<String> bootId,
-        boolean commitDelay,
         LongSupplier nanos) {
 
     /** The default segment size, 64 MiB. */
@@ -112,7 +110,6 @@ public record NodeLogOptions(
                 DEFAULT_MAX_SPARE_SEGMENTS,
                 false,
                 NodeLogOptions::readBootId,
-                true,
                 System::nanoTime);
     }
 
@@ -211,7 +208,6 @@ public record NodeLogOptions(
         private int maxSpareSegments;
         private boolean stepping;
         private Supplier<String> bootId;
-        private boolean commitDelay;
         private LongSupplier nanos;
 
         Draft(NodeLogOptions from) {
@@ -225,7 +221,6 @@ public record NodeLogOptions(
             maxSpareSegments = from.maxSpareSegments;
             stepping = from.stepping;
             bootId = from.bootId;
-            commitDelay = from.commitDelay;
             nanos = from.nanos;
         }
 
@@ -242,7 +237,6 @@ public record NodeLogOptions(
                     maxSpareSegments,
                     stepping,
                     bootId,
-                    commitDelay,
                     nanos);
         }
     }

@@ -87,10 +87,6 @@ final class SegmentWriter {
         return header.sequence();
     }
 
-    long position() {
-        return position;
-    }
-
     long fsyncs() {
         return fsyncs + files.fsyncs();
     }

@@ -391,28 +391,6 @@ public final class LoadMeter {
         counters = present.covering(firstSlot, size, true);
     }
 
-    /**
-     * Copies the read and write rates of slots that came from another shard, so that the slots do not look idle at
-     * first. Slots that this meter does not cover are ignored. Any thread may call this method, but two meters must not
-     * copy from each other at the same time.
-     *
-     * @param from the meter of the other shard's current or former replica on this node
-     */
-    public void adopt(LoadMeter from, int firstSlot, int lastSlot) {
-        MeterReading theirs = from.lastReading();
-        synchronized (this) {
-            int first = counters.first;
-            for (int i = 0; i < theirs.slots().length; i++) {
-                int slot = theirs.slots()[i];
-                if (slot >= Math.max(first, firstSlot) && slot <= Math.min(first + reads.length - 1, lastSlot)) {
-                    reads[slot - first] = Math.max(reads[slot - first], theirs.slotReads()[i]);
-                    writes[slot - first] = Math.max(writes[slot - first], theirs.slotWrites()[i]);
-                }
-            }
-            reading = read(first, reading.hotKeys());
-        }
-    }
-
     /** Returns a count of the reads, which does not decrease when slots move to another shard. */
     public long totalReads() {
         return counters.totalReads();

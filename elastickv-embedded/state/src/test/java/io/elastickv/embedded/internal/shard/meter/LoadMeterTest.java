@@ -317,26 +317,13 @@ final class LoadMeterTest {
     }
 
     @Test
-    void aMergeTakesOverWhatIsKnownOfTheOtherShard() {
-        LoadMeter right = new LoadMeter(200, 299, () -> now);
+    void aMeterCountsTheSlotsThatAMergeAdds() {
         meter.roll(now, true);
-        right.roll(now, true);
-        for (int i = 0; i < 60; i++) {
-            write(110, 10);
-            for (int j = 0; j < 20; j++) {
-                right.wrote(250, key("r"));
-            }
-            second(meter, true);
-            right.roll(now, true);
-        }
-        meter.cover(100, 299);
-        meter.adopt(right, 200, 299);
-
-        assertThat(meter.lastReading().slots()).containsExactly(110, 250);
-        assertThat(meter.lastReading().writesPerSecond()).isCloseTo(30, within(0.1));
         write(110, 10);
+        second(meter, true);
+        meter.cover(100, 299);
         write(250, 20);
-        assertThat(second(meter, true).writesPerSecond()).isCloseTo(30, within(0.1));
+        assertThat(second(meter, true).slots()).containsExactly(110, 250);
     }
 
     @Test

@@ -127,16 +127,6 @@ public record MemoryRoom(boolean offHeap, Pool heap, Pool process) {
     }
 
     /**
-     * Returns the share of the node's memory that a replica occupies. The method computes the replica's share of the
-     * heap limit and its share of the process limit, and returns the larger share.
-     */
-    public double shareOf(DataSize replica) {
-        return Math.max(
-                (double) heapBytes(replica) / Math.max(1, heap.limitBytes),
-                (double) processBytes(replica) / Math.max(1, process.limitBytes));
-    }
-
-    /**
      * Describes how much memory a replica needs and how much is free, for a replica that does not fit. The text starts
      * with "needs", so that the caller can put the node's name in front of it.
      */

@@ -97,17 +97,4 @@ public final class SlotLoads {
     public double total() {
         return total;
     }
-
-    /** Returns the slot with the highest load, or -1 if no slot has any load. In a tie, the lowest slot wins. */
-    public int hottest() {
-        int best = -1;
-        double most = 0;
-        for (int i = 0; i < slots.length; i++) {
-            if (loads[i] > most) {
-                most = loads[i];
-                best = slots[i];
-            }
-        }
-        return best;
-    }
 }

@@ -96,15 +96,6 @@ public record RaftConfig(
 
     /** Returns a copy with different leader lease durations. */
     public RaftConfig withLeases(LeaseTimes newLeases) {
-        return with(newLeases, maxSmallAppendBytes);
-    }
-
-    /** Returns a copy with another {@link #maxSmallAppendBytes}. */
-    public RaftConfig withMaxSmallAppendBytes(int bytes) {
-        return with(leases, bytes);
-    }
-
-    private RaftConfig with(LeaseTimes newLeases, int newMaxSmallAppendBytes) {
         return new RaftConfig(
                 self,
                 electionTimeoutNanos,
@@ -118,7 +109,7 @@ public record RaftConfig(
                 maxCachedEntryBytes,
                 preferredLeader,
                 newLeases,
-                newMaxSmallAppendBytes);
+                maxSmallAppendBytes);
     }
 
     /**
