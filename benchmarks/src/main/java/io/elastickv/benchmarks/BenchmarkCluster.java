@@ -4,7 +4,6 @@ import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NodeMetrics;
-import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.Tls;
@@ -32,39 +31,25 @@ public final class BenchmarkCluster implements AutoCloseable {
     private static final int FIRST_PORT = 10_000;
     private static final int LAST_PORT = 32_000;
     private static final int MAX_PORT_ATTEMPTS = 1_000;
-    private static final long LOG_LIMIT_BYTES = 512L << 20;
     private static final Duration WAIT_TIMEOUT = Duration.ofMinutes(2);
 
-    /**
-     * The settings of the nodes.
-     *
-     * @param loops the number of event loops per node, or null for the node's default
-     * @param checkpointBytes the minimum log size of a shard that triggers a checkpoint, or null for the node's default
-     */
+    /** The settings of the nodes. */
     public record Settings(
             int shards,
-            Durability durability,
             StorageEngine storage,
-            @Nullable Integer loops,
-            @Nullable Long checkpointBytes,
             @Nullable Tls tls,
             @Nullable OtherBuild build) {
         /** Creates settings for nodes of this build without TLS. */
-        Settings(
-                int shards,
-                Durability durability,
-                StorageEngine storage,
-                @Nullable Integer loops,
-                @Nullable Long checkpointBytes) {
-            this(shards, durability, storage, loops, checkpointBytes, null, null);
+        public Settings(int shards, StorageEngine storage) {
+            this(shards, storage, null, null);
         }
 
         Settings with(Tls encryption) {
-            return new Settings(shards, durability, storage, loops, checkpointBytes, encryption, build);
+            return new Settings(shards, storage, encryption, build);
         }
 
         public Settings with(OtherBuild other) {
-            return new Settings(shards, durability, storage, loops, checkpointBytes, tls, other);
+            return new Settings(shards, storage, tls, other);
         }
     }
 
@@ -132,16 +117,7 @@ public final class BenchmarkCluster implements AutoCloseable {
                 .seeds(seeds)
                 .dataDirectory(directoryOf(i))
                 .shards(settings.shards())
-                .durability(settings.durability())
                 .storage(settings.storage());
-        Integer loops = settings.loops();
-        if (loops != null) {
-            builder.eventLoops(loops);
-        }
-        Long checkpointBytes = settings.checkpointBytes();
-        if (checkpointBytes != null) {
-            builder.checkpoints(checkpointBytes, LOG_LIMIT_BYTES);
-        }
         Optional.ofNullable(settings.tls()).ifPresent(builder::tls);
         nodes[i] = customization.apply(builder).start();
     }
@@ -260,24 +236,6 @@ public final class BenchmarkCluster implements AutoCloseable {
             }
         }
         return positions;
-    }
-
-    /** Returns a description of how many shards each node leads. */
-    String leadership() {
-        StringBuilder text = new StringBuilder();
-        for (ElastickvNode node : nodes) {
-            if (node == null) {
-                continue;
-            }
-            long leads = node.cluster().shards().stream()
-                    .filter(shard -> shard.leader().filter(node.name()::equals).isPresent())
-                    .count();
-            text.append(text.isEmpty() ? "" : ", ")
-                    .append(node.name())
-                    .append(" leads ")
-                    .append(leads);
-        }
-        return text.toString();
     }
 
     @Override

@@ -6,13 +6,12 @@ import io.elastickv.benchmarks.elastic.OverloadCommand;
 import io.elastickv.benchmarks.measure.ProcessUsage;
 import io.elastickv.benchmarks.measure.Turns;
 import io.elastickv.benchmarks.service.ContentionRun;
+import io.elastickv.benchmarks.service.MapRun;
 import io.elastickv.benchmarks.service.NearCacheCommand;
-import io.elastickv.benchmarks.service.ServicesRun;
 import io.elastickv.benchmarks.storage.StorageCommand;
 import io.elastickv.benchmarks.storage.StorageLimitsCommand;
 import io.elastickv.benchmarks.storage.StorageLimitsRun;
 import io.elastickv.benchmarks.storage.StorageRow;
-import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.LoadSpreading;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.Tls;
@@ -53,8 +52,8 @@ import picocli.CommandLine.TypeConversionException;
             RedisCommand.class
         },
         description = "Benchmarks a cluster of three nodes in this process. By default, measures puts and gets "
-                + "at several levels of concurrency. To run a different benchmark, give one of --fill, "
-                + "--restart, --rejoin, --checkpoint, --idle, --tls, --services, --contention or --against.")
+                + "at several levels of concurrency. To run a different benchmark, give one of --idle, "
+                + "--tls, --services, --contention or --against.")
 public final class BenchmarkMain implements Callable<Integer> {
 
     private static final int MAX_OUTSTANDING = 65_536;
@@ -119,35 +118,6 @@ public final class BenchmarkMain implements Callable<Integer> {
             description = "The size of each value in bytes. Default: ${DEFAULT-VALUE}")
     private int valueBytes = 100;
 
-    @Option(
-            names = "--fill",
-            paramLabel = "N",
-            description = "Measures memory use: writes N keys, reads and verifies them, and prints the memory per "
-                    + "entry.")
-    private int fill;
-
-    @Option(
-            names = "--restart",
-            paramLabel = "N",
-            description = "Measures restart time: writes N keys, restarts all nodes --rounds times, and prints the "
-                    + "time until every shard serves requests.")
-    private int restart;
-
-    @Option(
-            names = "--rejoin",
-            paramLabel = "N",
-            description = "Measures recovery: writes N keys and restarts one node with an empty directory while "
-                    + "--load puts are in flight. Prints how fast the node catches up and how the puts are "
-                    + "affected.")
-    private int rejoin;
-
-    @Option(
-            names = "--checkpoint",
-            paramLabel = "N",
-            description = "Measures the effect of checkpoints: writes N keys and then keeps --load puts in flight. "
-                    + "Runs for at least --seconds with checkpoints and --seconds without them.")
-    private int checkpoint;
-
     @Option(names = "--idle", description = "Measures the CPU usage of an idle cluster --rounds times.")
     private boolean idle;
 
@@ -156,10 +126,7 @@ public final class BenchmarkMain implements Callable<Integer> {
             description = "Compares a cluster with TLS and a cluster without TLS, alternating --rounds times.")
     private boolean tls;
 
-    @Option(
-            names = "--services",
-            description =
-                    "Compares maps, locks, watches and transactions with plain puts, alternating --rounds " + "times.")
+    @Option(names = "--services", description = "Compares puts on a map with puts on the store.")
     private boolean services;
 
     @Option(
@@ -188,25 +155,15 @@ public final class BenchmarkMain implements Callable<Integer> {
             names = "--load",
             paramLabel = "N",
             defaultValue = "64",
-            description = "The number of operations in flight for --rejoin, --checkpoint, --tls, --services, "
-                    + "--contention and --against. Default: ${DEFAULT-VALUE}")
+            description = "The number of operations in flight in a comparison.")
     private int load = 64;
 
     @Option(
             names = "--rounds",
             paramLabel = "N",
             defaultValue = "5",
-            description = "The number of repetitions for --restart, --idle, --tls, --services, --contention and "
-                    + "--against. Default: ${DEFAULT-VALUE}")
+            description = "The number of repetitions of --idle or a comparison.")
     private int rounds = 5;
-
-    @Option(
-            names = "--durability",
-            paramLabel = "fsync|memory",
-            defaultValue = "fsync",
-            description = "Whether a write is acknowledged after it is synced to disk or while it is only in "
-                    + "memory. Default: ${DEFAULT-VALUE}")
-    private Durability durability = Durability.FSYNC;
 
     @Option(
             names = "--storage",
@@ -221,19 +178,6 @@ public final class BenchmarkMain implements Callable<Integer> {
             defaultValue = "8",
             description = "The number of shards. Default: ${DEFAULT-VALUE}")
     private int shards = 8;
-
-    @Option(
-            names = "--loops",
-            paramLabel = "N",
-            description = "The number of event loops per node. Default: the library's default")
-    private @Nullable Integer loops;
-
-    @Option(
-            names = "--checkpoint-bytes",
-            paramLabel = "N",
-            description = "The minimum log size of a shard, in bytes, that triggers a checkpoint. Default: the "
-                    + "library's default")
-    private @Nullable Long checkpointBytes;
 
     @Option(
             names = "--data",
@@ -253,7 +197,6 @@ public final class BenchmarkMain implements Callable<Integer> {
     static CommandLine commandLine(BenchmarkMain command) {
         return new CommandLine(command)
                 .registerConverter(ContentionRun.Part.class, choice(ContentionRun.Part.class))
-                .registerConverter(Durability.class, choice(Durability.class))
                 .registerConverter(LoadSpreading.class, choice(LoadSpreading.class))
                 .registerConverter(StorageEngine.class, choice(StorageEngine.class))
                 .registerConverter(StorageRow.class, choice(StorageRow.class))
@@ -288,25 +231,14 @@ public final class BenchmarkMain implements Callable<Integer> {
         check("--keys", keys, 1, MAX_KEYS);
         check("--value-bytes", valueBytes, 0, 1 << 20);
         outstanding.forEach(count -> check("--outstanding", count, 1, MAX_OUTSTANDING));
-        check("--fill", fill, 0, MAX_KEYS);
-        check("--restart", restart, 0, MAX_KEYS);
-        check("--rejoin", rejoin, 0, MAX_KEYS);
-        check("--checkpoint", checkpoint, 0, MAX_KEYS);
         check("--load", load, 1, MAX_OUTSTANDING);
-        if (checkpointBytes != null && checkpointBytes < 1) {
-            throw new ParameterException(
-                    spec.commandLine(), "--checkpoint-bytes " + checkpointBytes + ": must be positive");
-        }
         check("--rounds", rounds, 1, 1000);
         boolean compares = contention != null || against != null;
-        long chosen = Stream.of(fill > 0, restart > 0, rejoin > 0, checkpoint > 0, idle, tls, services, compares)
-                .filter(given -> given)
-                .count();
+        long chosen =
+                Stream.of(idle, tls, services, compares).filter(given -> given).count();
         if (chosen > 1) {
             throw new ParameterException(
-                    spec.commandLine(),
-                    "--fill, --restart, --rejoin, --checkpoint, --idle, --tls, --services, --contention, --against: "
-                            + "choose one of them");
+                    spec.commandLine(), "--idle, --tls, --services, --contention, --against: choose one of them");
         }
         Path parent = data != null ? data : Path.of(System.getProperty("java.io.tmpdir"));
         Path directory = Files.createTempDirectory(Files.createDirectories(parent), "elastickv-benchmark-");
@@ -320,10 +252,8 @@ public final class BenchmarkMain implements Callable<Integer> {
                 Runtime.getRuntime().availableProcessors(),
                 ProcessUsage.machineLoad(),
                 parent);
-        BenchmarkCluster.Settings settings =
-                new BenchmarkCluster.Settings(shards, durability, storage, loops, checkpointBytes);
-        System.out.printf(
-                Locale.ROOT, "3 nodes, %d shards, %s, %s, %d B values%n", shards, durability, storage, valueBytes);
+        BenchmarkCluster.Settings settings = new BenchmarkCluster.Settings(shards, storage);
+        System.out.printf(Locale.ROOT, "3 nodes, %d shards, %s, %d B values%n", shards, storage, valueBytes);
         return run(settings, directory) == 0 ? 0 : 1;
     }
 
@@ -336,7 +266,9 @@ public final class BenchmarkMain implements Callable<Integer> {
         }
         Turns turns = new Turns(Duration.ofSeconds(warmupSeconds), window, rounds);
         if (services) {
-            return new ServicesRun(turns, keys, valueBytes, load).run(settings, directory);
+            try (BenchmarkCluster cluster = BenchmarkCluster.start(settings, directory)) {
+                return new MapRun(turns, cluster, keys, valueBytes, load).puts();
+            }
         }
         ComparisonRun comparison = new ComparisonRun(turns, keys, valueBytes, load);
         if (tls) {
@@ -346,12 +278,9 @@ public final class BenchmarkMain implements Callable<Integer> {
         }
         if (against != null) {
             try (OtherBuild other = new OtherBuild(against)) {
-                if (!other.hasLibrary() || loops != null || checkpointBytes != null) {
+                if (!other.hasLibrary()) {
                     throw new ParameterException(
-                            spec.commandLine(),
-                            "--against " + against
-                                    + ": must be an elastickv-benchmarks.jar, and cannot be combined with --loops or "
-                                    + "--checkpoint-bytes");
+                            spec.commandLine(), "--against " + against + ": must be an elastickv-benchmarks.jar");
                 }
                 if (contention != null) {
                     return new ContentionRun(turns, keys, valueBytes, load, other).run(contention, settings, directory);
@@ -361,18 +290,6 @@ public final class BenchmarkMain implements Callable<Integer> {
         }
         if (contention != null) {
             return new ContentionRun(turns, keys, valueBytes, load, null).run(contention, settings, directory);
-        }
-        if (fill > 0) {
-            return new FillRun(fill, valueBytes).run(settings, directory);
-        }
-        if (restart > 0) {
-            return new RestartRun(restart, valueBytes, rounds).run(settings, directory);
-        }
-        if (rejoin > 0) {
-            return new RejoinRun(rejoin, valueBytes, load, window).run(settings, directory);
-        }
-        if (checkpoint > 0) {
-            return new CheckpointRun(checkpoint, valueBytes, load, window).run(settings, directory);
         }
         return new ThroughputRun(ops, outstanding, via, Duration.ofSeconds(warmupSeconds), window, keys, valueBytes)
                 .run(settings, directory);

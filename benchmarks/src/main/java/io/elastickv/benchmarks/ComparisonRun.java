@@ -31,10 +31,9 @@ public record ComparisonRun(Turns turns, int keyCount, int valueBytes, int outst
             other.node(0).admin().setAutomation(Automation.OFF, ADMIN_TIMEOUT);
             Call put = (store, key) -> store.put(key, value);
             Call get = AsyncKeyValueStore::get;
-            turns.compare("puts " + what, () -> load(one, keys, put), () -> load(other, keys, put));
-            turns.compare("gets " + what, () -> load(one, keys, get), () -> load(other, keys, get));
+            return turns.compare("puts " + what, () -> load(one, keys, put), () -> load(other, keys, put))
+                    + turns.compare("gets " + what, () -> load(one, keys, get), () -> load(other, keys, get));
         }
-        return turns.failed();
     }
 
     private interface Call {
@@ -43,10 +42,6 @@ public record ComparisonRun(Turns turns, int keyCount, int valueBytes, int outst
 
     private ClosedLoop load(BenchmarkCluster cluster, Bytes[] keys, Call call) {
         return new ClosedLoop(
-                index -> call.start(
-                        cluster.store((int) (index % cluster.size())),
-                        keys[Math.floorMod(Workload.mix(index), keys.length)]),
-                outstanding,
-                Long.MAX_VALUE);
+                index -> call.start(cluster.nodeFor(index).asyncStore(), Workload.pick(keys, index)), outstanding);
     }
 }

@@ -2,6 +2,7 @@ package io.elastickv.benchmarks;
 
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.Elastickv;
+import io.elastickv.embedded.StorageEngine;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -40,20 +41,14 @@ public final class OtherBuild extends URLClassLoader {
             type.getMethod("seeds", String[].class).invoke(builder, (Object) seeds.toArray(String[]::new));
             type.getMethod("dataDirectory", Path.class).invoke(builder, directory);
             type.getMethod("shards", int.class).invoke(builder, settings.shards());
-            choose(builder, "durability", settings.durability());
-            choose(builder, "storage", settings.storage());
+            Class<?> storage = loadClass(StorageEngine.class.getName());
+            type.getMethod("storage", storage)
+                    .invoke(builder, storage.getField(settings.storage().name()).get(null));
             return (ElastickvNode) type.getMethod("start").invoke(builder);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("no node of " + getURLs()[0] + " can be started", e);
         } finally {
             thread.setContextClassLoader(before);
         }
-    }
-
-    private void choose(Object builder, String setting, Enum<?> choice) throws ReflectiveOperationException {
-        Class<?> type = loadClass(choice.getDeclaringClass().getName());
-        builder.getClass()
-                .getMethod(setting, type)
-                .invoke(builder, type.getField(choice.name()).get(null));
     }
 }

@@ -1,6 +1,5 @@
 package io.elastickv.benchmarks;
 
-import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.redis.RedisAdapter;
 import java.io.IOException;
@@ -80,9 +79,6 @@ final class RedisCommand implements Callable<Integer> {
                     + "compiler is almost idle. Default: ${DEFAULT-VALUE}")
     private int warmupPasses = 15;
 
-    @Option(names = "--unordered", description = "Starts the adapters with orderAcrossKeys(false).")
-    private boolean unordered;
-
     @Option(
             names = "--data",
             paramLabel = "DIR",
@@ -97,8 +93,7 @@ final class RedisCommand implements Callable<Integer> {
         pipelines.forEach(pipeline -> BenchmarkMain.check(spec, "--pipelines", pipeline, 1, 10_000));
         sizes.forEach(size -> BenchmarkMain.check(spec, "--sizes", size, 1, BenchmarkMain.MAX_KEYS));
         Path directory = Files.createTempDirectory(Files.createDirectories(data), "elastickv-benchmark-");
-        BenchmarkCluster.Settings settings =
-                new BenchmarkCluster.Settings(8, Durability.FSYNC, StorageEngine.OFF_HEAP, null, null);
+        BenchmarkCluster.Settings settings = new BenchmarkCluster.Settings(8, StorageEngine.OFF_HEAP);
         List<RedisAdapter> adapters = new ArrayList<>();
         try (BenchmarkCluster cluster = BenchmarkCluster.start(settings, directory)) {
             try {
@@ -106,7 +101,6 @@ final class RedisCommand implements Callable<Integer> {
                         .forEach(node -> adapters.add(RedisAdapter.builder(node)
                                 .bind("127.0.0.1", 0)
                                 .timeout(Duration.ofSeconds(60))
-                                .orderAcrossKeys(!unordered)
                                 .start()));
                 measure(new RedisPort(adapters.get(0).address().getPort()), directory);
             } finally {

@@ -38,8 +38,6 @@ record ThroughputRun(
         int valueBytes) {
 
     private static final Duration BASELINE = Duration.ofSeconds(2);
-    private static final long DRAIN_SECONDS = 30;
-    private static final long FILL_SECONDS = 600;
     private static final int FILL_OUTSTANDING = 256;
     private static final int VALUES = 256;
 
@@ -74,7 +72,6 @@ record ThroughputRun(
         }
         long failed = 0;
         try (BenchmarkCluster cluster = BenchmarkCluster.start(settings, directory)) {
-            System.out.println("leaders: " + cluster.leadership());
             failed += fill(cluster, keys, values);
             System.out.println(
                     "op   via      outstanding     ops/s   p50 us   p99 us p99.9 us  CPU us/op  failed  fsyncs/s"
@@ -86,7 +83,6 @@ record ThroughputRun(
                     }
                 }
             }
-            System.out.println("leaders: " + cluster.leadership());
         }
         return failed;
     }
@@ -94,11 +90,8 @@ record ThroughputRun(
     /** Writes each key once, so that gets find a value and puts overwrite a value. */
     private static long fill(BenchmarkCluster cluster, Bytes[] keys, Bytes[] values) throws InterruptedException {
         AsyncKeyValueStore store = cluster.stores().get(0);
-        ClosedLoop loop = new ClosedLoop(
-                i -> store.put(keys[(int) i], values[(int) (i % VALUES)]), FILL_OUTSTANDING, keys.length);
-        boolean ended = loop.awaitEnd(FILL_SECONDS, TimeUnit.SECONDS);
-        loop.stop();
-        return report(loop, ended);
+        return ClosedLoop.complete(
+                keys.length, FILL_OUTSTANDING, i -> store.put(keys[(int) i], values[(int) (i % VALUES)]));
     }
 
     private long measure(
@@ -113,8 +106,7 @@ record ThroughputRun(
                     int position = via == Via.LEADER ? leaders[key] : (int) ((random >>> 32) % stores.size());
                     return start(stores.get(position), kind, keys[key], values[(int) (index % VALUES)]);
                 },
-                count,
-                Long.MAX_VALUE);
+                count);
         TimeUnit.NANOSECONDS.sleep(warmup.toNanos());
         loop.measure();
         long startNanos = System.nanoTime();
@@ -127,8 +119,7 @@ record ThroughputRun(
         // Every node logs every write, so all nodes have about the same number of syncs and of writes per sync.
         double syncs = (double) (cluster.logSyncs() - startSyncs) / cluster.size();
         long nanos = System.nanoTime() - startNanos;
-        loop.stop();
-        boolean ended = loop.awaitEnd(DRAIN_SECONDS, TimeUnit.SECONDS);
+        long failed = loop.stopAndCountFailed();
         Histogram micros = loop.takeLatencyMicros();
         boolean comparable = kind == Kind.PUT && count == 1;
         System.out.printf(
@@ -142,13 +133,13 @@ record ThroughputRun(
                 micros.getValueAtPercentile(99),
                 micros.getValueAtPercentile(99.9),
                 operations == 0 ? Double.NaN : cpuNanos / 1e3 / operations,
-                loop.failed(),
+                failed,
                 syncs * 1e9 / nanos,
                 kind == Kind.PUT && syncs > 0 ? operations / syncs : Double.NaN,
                 comparable
                         ? String.format(Locale.ROOT, "%.1f x", micros.getValueAtPercentile(50) * 1e3 / baselineNanos)
                         : "");
-        return report(loop, ended);
+        return failed;
     }
 
     private static CompletableFuture<?> start(AsyncKeyValueStore store, Kind kind, Bytes key, Bytes value) {
@@ -161,16 +152,5 @@ record ThroughputRun(
             }
             return found;
         });
-    }
-
-    /** Prints any failures and returns their number. */
-    private static long report(ClosedLoop loop, boolean ended) {
-        if (loop.failed() > 0) {
-            System.out.println("FAILED operations, by error: " + loop.failures());
-        }
-        if (!ended) {
-            System.out.println("FAILED: some operations never ended");
-        }
-        return loop.failed() + (ended ? 0 : 1);
     }
 }

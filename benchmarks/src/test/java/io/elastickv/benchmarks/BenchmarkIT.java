@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.within;
 import io.elastickv.benchmarks.measure.Turns;
 import io.elastickv.benchmarks.service.ContentionRun;
 import io.elastickv.benchmarks.storage.StorageRow;
-import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.StorageEngine;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -24,11 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("extended")
 class BenchmarkIT {
 
-    private static final BenchmarkCluster.Settings SETTINGS =
-            new BenchmarkCluster.Settings(3, Durability.FSYNC, StorageEngine.OFF_HEAP, 1, null);
-
-    private static final BenchmarkCluster.Settings FREQUENT_CHECKPOINTS =
-            new BenchmarkCluster.Settings(3, Durability.FSYNC, StorageEngine.HEAP, 1, 100_000L);
+    private static final BenchmarkCluster.Settings SETTINGS = new BenchmarkCluster.Settings(3, StorageEngine.OFF_HEAP);
 
     @TempDir
     private Path directory;
@@ -54,23 +49,6 @@ class BenchmarkIT {
                 .execute("overload", "--loads", "1", "--warmup", "1", "--seconds", "1");
         assertThat(exitCode).isZero();
         assertThat(output.toString()).contains("| put |", "| merge |", "| transaction |");
-    }
-
-    @Test
-    void allShardsServeAgainAfterARestart() throws Exception {
-        assertThat(new RestartRun(2_000, 100, 1).run(SETTINGS, directory)).isZero();
-    }
-
-    @Test
-    void putsGoOnDuringCheckpoints() throws Exception {
-        assertThat(new CheckpointRun(2_000, 100, 64, Duration.ofMillis(100)).run(FREQUENT_CHECKPOINTS, directory))
-                .isZero();
-    }
-
-    @Test
-    void aNodeThatLostItsDirectoryRejoins() throws Exception {
-        assertThat(new RejoinRun(2_000, 100, 16, Duration.ofMillis(300)).run(FREQUENT_CHECKPOINTS, directory))
-                .isZero();
     }
 
     @Test
@@ -129,10 +107,5 @@ class BenchmarkIT {
                 .filter(line -> line.startsWith("|"))
                 .skip(2)
                 .toList();
-    }
-
-    @Test
-    void fillReadsBackWhatItWrote() throws Exception {
-        assertThat(new FillRun(5_000, 100).run(SETTINGS, directory)).isZero();
     }
 }

@@ -104,7 +104,7 @@ final class ContenderMain {
     }
 
     private static Load inFlight(int count, Supplier<CompletableFuture<?>> operation) {
-        return new ClosedLoop(index -> operation.get(), count, Long.MAX_VALUE);
+        return new ClosedLoop(index -> operation.get(), count);
     }
 
     private void measure(String name, Load load, int warmup, int seconds) throws InterruptedException {

@@ -29,7 +29,6 @@ final class DiskCommand implements Callable<Integer> {
         CACHED,
         ZIPF,
         ISOLATION,
-        QUEUE,
         HOTSPOT,
         REPLACE
     }
@@ -74,9 +73,6 @@ final class DiskCommand implements Callable<Integer> {
             description = "The seconds within which a hot spot must dissolve or a node be replaced.")
     private int timeout = 1_200;
 
-    @Option(names = "--messages", description = "The messages that pass through the old queue in the step QUEUE.")
-    private int messages = 10_000_000;
-
     @Option(names = "--every-node", description = "Verifies each key through all nodes instead of one.")
     private boolean everyNode;
 
@@ -118,7 +114,6 @@ final class DiskCommand implements Callable<Integer> {
                 case CACHED -> cached();
                 case ZIPF -> zipf(full);
                 case ISOLATION -> isolation(full);
-                case QUEUE -> queue();
                 case HOTSPOT -> hotSpot(full);
                 case REPLACE -> replace(full);
             }
@@ -282,28 +277,6 @@ final class DiskCommand implements Callable<Integer> {
                             + " %d elections",
                     idle, busy, threads, reads, busy.median() / idle.median(), max(cluster.askAll("terms")) - terms);
         }
-    }
-
-    private void queue() throws IOException, InterruptedException {
-        try (DiskCluster cluster = empty(Store.DISK, "queue")) {
-            startLoaded(cluster, 0);
-            for (int part = 1; part <= 10; part++) {
-                print("  part %d of 10: %,.0f messages/s", part, queueRate(cluster, "old", messages / 10));
-            }
-            Samples old = new Samples();
-            Samples fresh = new Samples();
-            for (int round = 0; round < rounds; round++) {
-                old.add(queueRate(cluster, "old", messages / 100));
-                fresh.add(queueRate(cluster, "new-" + round, messages / 100));
-            }
-            print("messages/s: old queue %s, new queue %s, ratio %.2f", old, fresh, old.median() / fresh.median());
-        }
-    }
-
-    private static double queueRate(DiskCluster cluster, String name, int count) throws IOException {
-        return cluster.askAll("queue " + name + " " + (count + 2) / 3).stream()
-                .mapToDouble(Double::parseDouble)
-                .sum();
     }
 
     private void hotSpot(DiskCluster cluster) throws IOException, InterruptedException {

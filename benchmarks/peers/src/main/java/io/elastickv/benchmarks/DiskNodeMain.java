@@ -108,8 +108,7 @@ final class DiskNodeMain {
                 LongSupplier keys = distribution(request);
                 yield loads.add(new ClosedLoop(
                         index -> pick(100) < putPercent ? put(keys.getAsLong()) : get(keys.getAsLong()),
-                        number(request, 1),
-                        Long.MAX_VALUE));
+                        number(request, 1)));
             }
             // readers THREADS KEYS
             case "readers" -> {
@@ -135,16 +134,10 @@ final class DiskNodeMain {
      */
     private long sweep(boolean write, int first, int end, int share, int shares) throws InterruptedException {
         int batches = ((end - first) / BATCH_KEYS - share + shares - 1) / shares;
-        ClosedLoop loop = new ClosedLoop(
-                batch -> {
-                    long start = first + (batch * shares + share) * BATCH_KEYS;
-                    return write ? putBatch(start) : getBatch(start);
-                },
-                4,
-                batches);
-        loop.awaitEnd(10, TimeUnit.MINUTES);
-        loop.stop();
-        return batches - loop.succeeded();
+        return ClosedLoop.complete(batches, 4, batch -> {
+            long start = first + (batch * shares + share) * BATCH_KEYS;
+            return write ? putBatch(start) : getBatch(start);
+        });
     }
 
     private CompletableFuture<?> putBatch(long first) {

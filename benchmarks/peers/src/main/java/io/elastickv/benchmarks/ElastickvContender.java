@@ -2,7 +2,6 @@ package io.elastickv.benchmarks;
 
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
-import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.jgroupsraft.JGroupsRaft;
@@ -28,8 +27,7 @@ final class ElastickvContender implements Contender {
     }
 
     private ElastickvContender(Path directory, UnaryOperator<Elastickv> engine) throws IOException {
-        BenchmarkCluster.Settings defaults =
-                new BenchmarkCluster.Settings(8, Durability.FSYNC, StorageEngine.OFF_HEAP, null, null);
+        BenchmarkCluster.Settings defaults = new BenchmarkCluster.Settings(8, StorageEngine.OFF_HEAP);
         stores = BenchmarkCluster.start(defaults, directory, engine).stores();
     }
 

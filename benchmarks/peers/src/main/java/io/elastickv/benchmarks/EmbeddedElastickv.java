@@ -2,12 +2,9 @@ package io.elastickv.benchmarks;
 
 import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
-import io.elastickv.api.Codecs;
-import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NodeLoadInfo;
 import io.elastickv.api.OperationInfo;
-import io.elastickv.api.QueueMessage;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnavailableException;
@@ -18,12 +15,9 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** A node of Elastickv, which also answers questions about its cluster. */
 final class EmbeddedElastickv implements EmbeddedStore {
-
-    private static final int QUEUE_BATCH = 250;
 
     private final ElastickvNode node;
     private long lastIgnoredOperation;
@@ -83,7 +77,6 @@ final class EmbeddedElastickv implements EmbeddedStore {
                         .summaryStatistics();
                 yield Math.round(100 * rates.getMax() / rates.getSum());
             }
-            case "queue" -> passThrough(node.queue(request[1], Codecs.utf8()), Integer.parseInt(request[2]));
             case "shards-to-repair" ->
                 shards.stream()
                         .filter(shard -> shard.replicas().contains(request[1])
@@ -91,22 +84,6 @@ final class EmbeddedElastickv implements EmbeddedStore {
                         .count();
             default -> EmbeddedStore.super.administer(request);
         };
-    }
-
-    /** Enqueues, receives and acknowledges messages in batches, and returns the messages per second. */
-    private static double passThrough(DistributedQueue<String> queue, int messages) {
-        long began = System.nanoTime();
-        int done = 0;
-        while (done < messages) {
-            Stream.generate(() -> queue.enqueueAsync("message"))
-                    .limit(QUEUE_BATCH)
-                    .toList()
-                    .forEach(CompletableFuture::join);
-            List<QueueMessage<String>> received = queue.receive(QUEUE_BATCH, WAIT_TIMEOUT);
-            received.stream().map(QueueMessage::acknowledgeAsync).toList().forEach(CompletableFuture::join);
-            done += received.size();
-        }
-        return done * 1e9 / (System.nanoTime() - began);
     }
 
     /** Returns the load of the busiest node as a multiple of the mean, or NaN if the loads are unknown. */

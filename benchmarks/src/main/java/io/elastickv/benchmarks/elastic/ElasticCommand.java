@@ -35,11 +35,7 @@ public final class ElasticCommand implements Callable<Integer> {
     public enum Run {
         HOT_SHARD,
         MOVING_HOT_SPOT,
-        HOT_KEY,
         JOIN,
-        SCALE,
-        SPLIT,
-        PAUSES,
         SPEEDUP
     }
 
@@ -47,11 +43,8 @@ public final class ElasticCommand implements Callable<Integer> {
             paramLabel = "SCENARIO",
             description = "The scenario. hot-shard sends all load to one shard of a five-node cluster. "
                     + "moving-hot-spot sends all load to slots that change regularly, first with automation off "
-                    + "and then with automation on. hot-key sends 90%% of the operations to one key. join adds a "
-                    + "fourth node to three busy nodes. scale grows three nodes to five, drains two, "
-                    + "adds one and kills one. split splits a large shard. pauses transfers leadership, moves "
-                    + "replicas, splits and merges, one operation at a time. speedup compares clusters of "
-                    + "different sizes.")
+                    + "and then with automation on. join adds a fourth node to three busy nodes. speedup "
+                    + "compares clusters of different sizes.")
     private Run run = Run.HOT_SHARD;
 
     @Option(
@@ -62,19 +55,10 @@ public final class ElasticCommand implements Callable<Integer> {
     private int load = 64;
 
     @Option(
-            names = "--rate",
-            paramLabel = "N",
-            description = "Limits the load to N operations per second, so that CPU capacity is left to spare."
-                    + " Applies to the scenarios hot-shard, split and pauses. Latency is measured from each"
-                    + " operation's scheduled start.")
-    private double rate = Double.POSITIVE_INFINITY;
-
-    @Option(
             names = "--warm",
             paramLabel = "S",
             defaultValue = "0",
-            description = "For hot-shard, moving-hot-spot, join, pauses and speedup: the seconds of load on all "
-                    + "shards before measuring starts.")
+            description = "The seconds of load before the quota applies.")
     private int warm;
 
     @Option(
@@ -84,8 +68,7 @@ public final class ElasticCommand implements Callable<Integer> {
             description = "Sets when the cluster moves load between nodes. With 'when-saturated', load moves only"
                     + " if one node is saturated while another has spare capacity, which rarely happens unless"
                     + " --quota limits the nodes' CPU time. With 'when-uneven', load moves whenever it is"
-                    + " uneven, so the cluster reacts even without a CPU limit. Applies to the scenarios"
-                    + " hot-shard, moving-hot-spot, hot-key, join and speedup. Default: ${DEFAULT-VALUE}")
+                    + " uneven, so the cluster reacts even without a CPU limit.")
     private LoadSpreading spreading = LoadSpreading.WHEN_SATURATED;
 
     @Option(
@@ -103,31 +86,18 @@ public final class ElasticCommand implements Callable<Integer> {
     private int most = 60;
 
     @Option(
-            names = "--entries",
-            paramLabel = "N",
-            defaultValue = "1000000",
-            description = "For split: the number of entries in the shard.")
-    private int entries = 1_000_000;
-
-    @Option(
             names = "--rounds",
             paramLabel = "N",
             defaultValue = "11",
-            description = "For split, pauses and speedup: the number of repetitions.")
+            description = "For speedup: the number of repetitions.")
     private int rounds = 11;
-
-    @Option(
-            names = "--nodes",
-            paramLabel = "N",
-            description = "For speedup: the number of nodes in the smaller cluster. Default: ${DEFAULT-VALUE}")
-    private int nodes = 3;
 
     @Option(
             names = "--sizes",
             paramLabel = "N",
             split = ",",
-            description = "For speedup: the numbers of nodes to compare. Default: --nodes and twice as many")
-    private @Nullable List<Integer> sizes;
+            description = "For speedup: the numbers of nodes to compare.")
+    private List<Integer> sizes = List.of(3, 6);
 
     @Option(
             names = "--proportional",
@@ -179,15 +149,13 @@ public final class ElasticCommand implements Callable<Integer> {
     @Option(
             names = "--plot",
             paramLabel = "FILE.svg",
-            description = "For hot-shard, moving-hot-spot, join and speedup (last round): writes a plot of the "
-                    + "throughput over time, with the placement operations.")
+            description = "Plots the throughput and the placement operations.")
     private @Nullable Path plot;
 
     @Option(
             names = "--quota",
             paramLabel = "PERCENT",
-            description = "For hot-shard, moving-hot-spot, join and speedup: the percentage of one processor that "
-                    + "each node may use after the warm-up. Requires Linux and root.")
+            description = "The percentage of one processor for each node after the warm-up. Needs Linux and root.")
     private int quotaPercent;
 
     @Option(
@@ -200,15 +168,8 @@ public final class ElasticCommand implements Callable<Integer> {
     private @Nullable Path data;
 
     private void validate() {
-        if (!(rate > 0)) {
-            throw new ParameterException(spec.commandLine(), "--rate " + rate + ": must be positive");
-        }
-        if (warm < 0) {
-            throw new ParameterException(spec.commandLine(), "--warm " + warm + ": must not be negative");
-        }
-        if (nodes < 1 || rounds < 1) {
-            throw new ParameterException(spec.commandLine(), "--nodes and --rounds must be positive");
-        }
+        requireAtLeast(0, "--warm", warm);
+        requireAtLeast(1, "--rounds", rounds);
         if (quotaPercent != 0 && (quotaPercent < 0 || quotaPercent * quotaMillis < 100 || quotaMillis > 1_000)) {
             throw new ParameterException(
                     spec.commandLine(),
@@ -221,13 +182,7 @@ public final class ElasticCommand implements Callable<Integer> {
         requireAtLeast(1, "--duration", duration);
         requireAtLeast(1, "--baseline", baseline);
         requireAtLeast(0, "--settle", settle);
-        sizes().forEach(size -> requireAtLeast(1, "--sizes", size));
-        if (plot != null
-                && !List.of(Run.HOT_SHARD, Run.MOVING_HOT_SPOT, Run.JOIN, Run.SPEEDUP)
-                        .contains(run)) {
-            throw new ParameterException(
-                    spec.commandLine(), "--plot: only hot-shard, moving-hot-spot, join and speedup can be plotted");
-        }
+        sizes.forEach(size -> requireAtLeast(1, "--sizes", size));
         if (plot != null && (Files.isDirectory(plot) || !Files.isDirectory(plot.resolveSibling(".")))) {
             throw new ParameterException(
                     spec.commandLine(), "--plot " + plot + ": must be a file in an existing directory");
@@ -238,10 +193,6 @@ public final class ElasticCommand implements Callable<Integer> {
         if (value != null && value < least) {
             throw new ParameterException(spec.commandLine(), option + " " + value + ": must be at least " + least);
         }
-    }
-
-    private List<Integer> sizes() {
-        return sizes != null ? sizes : List.of(nodes, 2 * nodes);
     }
 
     /** Returns the number of positions that the moving hot spot needs to fill the given time. */
@@ -265,7 +216,7 @@ public final class ElasticCommand implements Callable<Integer> {
                     new ElasticSetup(spreading, quota, load, Duration.ofSeconds(warm), window, timelines::add);
             long failed = switch (run) {
                 case HOT_SHARD ->
-                    new HotShardRun(setup, rate, most, keysCount, Duration.ofSeconds(settle != null ? settle : 30))
+                    new HotShardRun(setup, most, keysCount, Duration.ofSeconds(settle != null ? settle : 30))
                             .run(directory, keys);
                 case MOVING_HOT_SPOT ->
                     new MovingHotSpotRun(
@@ -274,14 +225,10 @@ public final class ElasticCommand implements Callable<Integer> {
                                     windows(baseline != null ? baseline : duration),
                                     windows(duration))
                             .run(directory);
-                case HOT_KEY -> new HotKeyRun(spreading, load, window, most).run(directory);
                 case JOIN ->
                     new JoinRun(setup, settling, most, Duration.ofSeconds(duration != null ? duration : 60))
                             .run(directory);
-                case SPEEDUP -> new SpeedupRun(setup, sizes(), proportional, settling, rounds).run(directory);
-                case SCALE -> new ScaleRun(load, window).run(directory);
-                case SPLIT -> new SplitRun(entries, rate, rounds, window).run(directory);
-                case PAUSES -> new PauseRun(load, rate, Duration.ofSeconds(warm), rounds).run(directory);
+                case SPEEDUP -> new SpeedupRun(setup, sizes, proportional, settling, rounds).run(directory);
             };
             if (plot != null) {
                 Files.writeString(plot, TimelinePlot.svg(timelines));

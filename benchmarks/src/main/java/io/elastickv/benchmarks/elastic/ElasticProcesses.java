@@ -67,11 +67,6 @@ final class ElasticProcesses implements AutoCloseable {
         }
     }
 
-    /** Starts a cluster of {@code count} initial members and waits until the cluster is ready. */
-    ElasticProcesses(Path directory, int count, Map<String, String> settings) {
-        this(directory, count, settings, pid -> {});
-    }
-
     /** Starts a cluster, and passes the process ID of every node to {@code onLaunch} as soon as the process exists. */
     ElasticProcesses(Path directory, int count, Map<String, String> settings, LongConsumer onLaunch) {
         this.onLaunch = onLaunch;
@@ -153,19 +148,6 @@ final class ElasticProcesses implements AutoCloseable {
     /** Returns the process IDs of the running nodes. */
     List<Long> pids() {
         return running.values().stream().map(member -> member.process.pid()).toList();
-    }
-
-    /** Shuts down a node gracefully. */
-    void close(String name) {
-        Member member = running.remove(name);
-        if (member != null) {
-            try {
-                member.process.outputWriter().close();
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-            member.process.onExit().orTimeout(60, TimeUnit.SECONDS).join();
-        }
     }
 
     /** Kills a node with SIGKILL. The node is never restarted. */

@@ -30,16 +30,15 @@ record ElasticSetup(
     /** The timeout of administrative requests. */
     static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** Starts the {@link SpeedProbe}, and a cluster whose nodes are not limited by the quota yet. */
+    /** Starts a cluster whose nodes are not limited by the quota yet. */
     ElasticProcesses start(Path directory, int nodes) {
-        SpeedProbe.start();
         return new ElasticProcesses(directory, nodes, Map.of("spreadLoad", spreading.name()), quota::add);
     }
 
     /** Starts half puts and half gets, spread evenly over all slots. */
     static ClosedLoop uniformLoad(ElasticProcesses cluster, int outstanding) {
-        ElasticLoad load = new ElasticLoad(cluster.client(), Workload.keys(KEYS), ElasticLoad.uniform(KEYS), 50);
-        return new ClosedLoop(load::start, outstanding, Long.MAX_VALUE);
+        ElasticLoad load = new ElasticLoad(cluster.client(), Workload.keys(KEYS), ElasticLoad.uniform(KEYS));
+        return new ClosedLoop(load::start, outstanding);
     }
 
     /**

@@ -46,7 +46,6 @@ record JoinRun(ElasticSetup setup, Duration settling, int mostSeconds, Duration 
 
             ElasticWatch watch = new ElasticWatch(view, loop);
             double joined = recorder.mark("fourth node starts");
-            long joinedNanos = System.nanoTime();
             cluster.add();
             setup.quota().limit(cluster.pids());
             System.out.printf(
@@ -60,7 +59,6 @@ record JoinRun(ElasticSetup setup, Duration settling, int mostSeconds, Duration 
             setup.plot().accept(timeline);
             long failed = loop.stopAndCountFailed();
             printRatios(timeline, joined, before.perSecond(), failed);
-            printSpeeds(joinedNanos, timeline.seconds() - joined, before.speed());
             OperationSummary summary = new OperationSummary(watch.operations());
             System.out.printf("join: %s; %s; %s%n", watch.layout(cluster.running()), summary.byKind(), summary.moves());
             watch.printReasonsForInaction();
@@ -92,23 +90,6 @@ record JoinRun(ElasticSetup setup, Duration settling, int mostSeconds, Duration 
             }
         }
         System.out.println("The three nodes did not settle within " + mostSeconds + " s. Measuring anyway.");
-    }
-
-    /** Prints the relative processor speed for the same intervals as {@link #printRatios}. */
-    private static void printSpeeds(long joinedNanos, double seconds, double before) {
-        StringJoiner steps = new StringJoiner(", ", "[", "]");
-        for (int from = 0; from + STEP_SECONDS <= seconds; from += STEP_SECONDS) {
-            steps.add(MarkdownTable.number(speed(joinedNanos, from, from + STEP_SECONDS) / before));
-        }
-        System.out.printf(
-                "join: processor speed relative to before, in each %d s %s; in seconds 20 to 30: %s%n",
-                STEP_SECONDS,
-                steps,
-                MarkdownTable.number(seconds < 30 ? Double.NaN : speed(joinedNanos, 20, 30) / before));
-    }
-
-    private static double speed(long joinedNanos, int fromSecond, int toSecond) {
-        return SpeedProbe.meanSpeed(joinedNanos + fromSecond * 1_000_000_000L, joinedNanos + toSecond * 1_000_000_000L);
     }
 
     private static void printRatios(Timeline timeline, double joined, double before, long failed) {

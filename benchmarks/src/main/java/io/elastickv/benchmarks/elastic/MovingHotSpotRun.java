@@ -7,19 +7,13 @@ import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterView;
 import io.elastickv.api.SlotRange;
-import io.elastickv.benchmarks.elastic.ElasticWatch.Phase;
 import io.elastickv.benchmarks.measure.ClosedLoop;
-import io.elastickv.benchmarks.measure.Samples;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.ToDoubleFunction;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /**
  * Measures how a cluster of five processes follows a moving hot spot. All load goes to one range of slots, called a
@@ -34,9 +28,6 @@ record MovingHotSpotRun(ElasticSetup setup, Duration dwell, int baselineWindows,
 
     /** The size of a window, which is also the size of each of the eight initial shards. */
     private static final int SLOTS = 2_048;
-
-    /** The number of initial windows with automation on in which the rebalancing code is not JIT-compiled yet. */
-    private static final int COLD_WINDOWS = 2;
 
     /**
      * Returns the range of slots that receives all load in phase {@code index} of the benchmark. The cluster starts
@@ -58,7 +49,7 @@ record MovingHotSpotRun(ElasticSetup setup, Duration dwell, int baselineWindows,
             long failed = 0;
             for (int i = 0; i < Math.max(baselineWindows, windows); i++) {
                 Bytes[] keys = ElasticLoad.keysIn(window(i)::contains, KEYS);
-                loads.add(new ElasticLoad(cluster.client(), keys, ElasticLoad.uniform(KEYS), 50));
+                loads.add(new ElasticLoad(cluster.client(), keys, ElasticLoad.uniform(KEYS)));
                 failed += loads.get(i).fill();
             }
             setup.quota().limit(cluster.pids());
@@ -67,102 +58,39 @@ record MovingHotSpotRun(ElasticSetup setup, Duration dwell, int baselineWindows,
                             + " slots that change every %d s%n",
                     setup.outstanding(), SLOTS, dwell.toSeconds());
             AtomicInteger current = new AtomicInteger();
-            ClosedLoop loop =
-                    new ClosedLoop(index -> loads.get(current.get()).start(index), setup.outstanding(), Long.MAX_VALUE);
+            ClosedLoop loop = new ClosedLoop(index -> loads.get(current.get()).start(index), setup.outstanding());
             Thread.sleep(5_000); // Warm up.
             loop.measure();
             ElasticWatch watch = new ElasticWatch(view, loop);
             TimelineRecorder recorder = new TimelineRecorder(view, loop);
-            List<Phase> offPhases = new ArrayList<>();
-            for (int i = 0; i < baselineWindows; i++) {
-                current.set(i);
-                recorder.mark(i == 0 ? "automation off" : "");
-                offPhases.add(measure(watch, "off", i));
-            }
+            double off = meanRate(watch, recorder, current, "off", baselineWindows);
             cluster.client().admin().setAutomation(Automation.ALL, TIMEOUT);
-            List<Phase> onPhases = new ArrayList<>();
-            List<Integer> shards = new ArrayList<>();
-            for (int i = 0; i < windows; i++) {
-                current.set(i);
-                recorder.mark(i == 0 ? "automation on" : "");
-                onPhases.add(measure(watch, "on", i));
-                shards.add(view.shards().size());
-            }
+            double on = meanRate(watch, recorder, current, "on", windows);
+            int shards = view.shards().size();
             Timeline timeline = recorder.finish("A hot spot that moves every " + dwell.toSeconds() + " s, five nodes");
             setup.plot().accept(timeline);
             failed += loop.stopAndCountFailed();
-            double[] off = each(offPhases, Phase::perSecond);
-            double[] on = each(onPhases, Phase::perSecond);
             OperationSummary summary = new OperationSummary(timeline.operations());
-            System.out.printf(
-                    Locale.ROOT,
-                    "moving hot spot: throughput %.2f times that with automation off (%.0f/s and %.0f/s); failed %d%n"
-                            + "moving hot spot: ratio in each window %s%n"
-                            + "moving hot spot: shards at the end of each window %s%n"
-                            + "moving hot spot: operations %d %s; %s%n",
-                    mean(on) / mean(off),
-                    mean(on),
-                    mean(off),
-                    failed,
-                    ratios(on, off),
-                    shards,
-                    timeline.operations().size(),
-                    summary.byKind(),
-                    summary.moves());
-            double[] speedOff = each(offPhases, Phase::speed);
-            double[] speedOn = each(onPhases, Phase::speed);
-            System.out.printf(
-                    Locale.ROOT,
-                    "moving hot spot: processor speed %.2f times that with automation off; in each window %s%n",
-                    mean(speedOn) / mean(speedOff),
-                    ratios(speedOn, speedOff));
-            ToDoubleFunction<Phase> longestMillis = phase -> phase.micros().getMaxValue() / 1e3;
-            System.out.println("moving hot spot: median longest operation "
-                    + compareLongest(each(onPhases, longestMillis), each(offPhases, longestMillis)));
+            System.out.printf(Locale.ROOT, "throughput %.2f times that with automation off%n", on / off);
+            System.out.printf("failed %d; %d shards; %s; %s%n", failed, shards, summary.byKind(), summary.moves());
             watch.printReasonsForInaction();
             summary.printEach();
             return failed;
         }
     }
 
-    private Phase measure(ElasticWatch watch, String automation, int index) throws InterruptedException {
-        SlotRange slots = window(index);
-        return watch.measure(automation + ", slots " + slots.first() + "-" + slots.last(), dwell);
-    }
-
-    /**
-     * Formats one throughput ratio, {@code on[i] / off[i]}, for each window (a range of busy slots). {@code on} was
-     * measured with automation on, and {@code off} with automation off. If {@code off} has no value for a window, the
-     * divisor is the mean of {@code off}.
-     */
-    static String ratios(double[] on, double[] off) {
-        return IntStream.range(0, on.length)
-                .mapToObj(i -> String.format(Locale.ROOT, "%.2f", on[i] / (i < off.length ? off[i] : mean(off))))
-                .collect(Collectors.joining(", ", "[", "]"));
-    }
-
-    /** Compares the medians of the windows' longest operations, omitting the cold windows with automation on. */
-    static String compareLongest(double[] onMillis, double[] offMillis) {
-        if (onMillis.length <= COLD_WINDOWS) {
-            return "not measured, because it needs more than " + COLD_WINDOWS + " windows with automation on";
+    /** Moves the load through the first {@code count} windows, and returns the mean operations per second. */
+    private double meanRate(
+            ElasticWatch watch, TimelineRecorder recorder, AtomicInteger current, String automation, int count)
+            throws InterruptedException {
+        double sum = 0;
+        for (int i = 0; i < count; i++) {
+            current.set(i);
+            recorder.mark(i == 0 ? "automation " + automation : "");
+            SlotRange slots = window(i);
+            sum += watch.measure(automation + ", slots " + slots.first() + "-" + slots.last(), dwell)
+                    .perSecond();
         }
-        Samples on = new Samples();
-        Samples off = new Samples();
-        Arrays.stream(onMillis).skip(COLD_WINDOWS).forEach(on::add);
-        Arrays.stream(offMillis).forEach(off::add);
-        return String.format(
-                Locale.ROOT,
-                "%.2f times that with automation off (%.1f ms and %.1f ms)",
-                on.median() / off.median(),
-                on.median(),
-                off.median());
-    }
-
-    private static double[] each(List<Phase> phases, ToDoubleFunction<Phase> figure) {
-        return phases.stream().mapToDouble(figure).toArray();
-    }
-
-    private static double mean(double[] values) {
-        return Arrays.stream(values).average().orElseThrow();
+        return sum / count;
     }
 }

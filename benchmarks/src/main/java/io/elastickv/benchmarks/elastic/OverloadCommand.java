@@ -7,7 +7,6 @@ import io.elastickv.benchmarks.BenchmarkCluster;
 import io.elastickv.benchmarks.BenchmarkMain;
 import io.elastickv.benchmarks.measure.ClosedLoop;
 import io.elastickv.benchmarks.measure.MarkdownTable;
-import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.StorageEngine;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -73,8 +72,7 @@ public final class OverloadCommand implements Callable<Integer> {
         BenchmarkMain.check(spec, "--seconds", seconds, 1, 3600);
         loads.forEach(load -> BenchmarkMain.check(spec, "--loads", load, 1, 1000));
         Path directory = Files.createTempDirectory("elastickv-benchmark-");
-        BenchmarkCluster.Settings settings =
-                new BenchmarkCluster.Settings(8, Durability.FSYNC, StorageEngine.HEAP, null, null, null, null);
+        BenchmarkCluster.Settings settings = new BenchmarkCluster.Settings(8, StorageEngine.HEAP);
         try (CpuQuota limit = new CpuQuota(quota, 20);
                 BenchmarkCluster cluster = BenchmarkCluster.start(settings, directory)) {
             for (Kind kind : kinds) {
@@ -129,7 +127,7 @@ public final class OverloadCommand implements Callable<Integer> {
 
     private static double capacity(LongFunction<CompletableFuture<?>> calls, int seconds) throws InterruptedException {
         long began = System.nanoTime();
-        ClosedLoop loop = new ClosedLoop(calls::apply, IN_FLIGHT, Long.MAX_VALUE);
+        ClosedLoop loop = new ClosedLoop(calls::apply, IN_FLIGHT);
         TimeUnit.SECONDS.sleep(seconds);
         double rate = loop.succeeded() / secondsSince(began);
         loop.stopAndCountFailed();

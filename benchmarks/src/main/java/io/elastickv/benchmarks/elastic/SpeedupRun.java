@@ -7,7 +7,6 @@ import io.elastickv.benchmarks.measure.Samples;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
@@ -20,22 +19,18 @@ import java.util.stream.Stream;
  */
 record SpeedupRun(ElasticSetup setup, List<Integer> sizes, boolean proportional, Duration settling, int rounds) {
 
-    private record Result(double perSecond, double speed, long failed, Timeline timeline) {}
+    private record Result(double perSecond, long failed, Timeline timeline) {}
 
     /** Runs the benchmark and returns the number of failed operations. */
     long run(Path directory) throws InterruptedException {
         List<Samples> rates = Stream.generate(Samples::new).limit(sizes.size()).toList();
         List<Samples> ratios = Stream.generate(Samples::new).limit(sizes.size()).toList();
-        List<Samples> speeds = Stream.generate(Samples::new).limit(sizes.size()).toList();
         long failed = 0;
         for (int round = 0; round < rounds; round++) {
             double reference = Double.NaN;
-            double referenceSpeed = Double.NaN;
             for (int i = 0; i < sizes.size(); i++) {
                 Result result = measure(directory.resolve(round + "-" + i), sizes.get(i));
                 reference = i == 0 ? result.perSecond() : reference;
-                referenceSpeed = i == 0 ? result.speed() : referenceSpeed;
-                speeds.get(i).add(result.speed() / referenceSpeed);
                 rates.get(i).add(result.perSecond());
                 ratios.get(i).add(result.perSecond() / reference);
                 failed += result.failed();
@@ -52,26 +47,8 @@ record SpeedupRun(ElasticSetup setup, List<Integer> sizes, boolean proportional,
                     rates.get(i),
                     ratios.get(i).format("%.2f"),
                     sizes.get(0));
-            if (i > 0) {
-                System.out.printf(
-                        "speedup: processor speed with %d nodes %s times that with %d nodes%n",
-                        sizes.get(i), speeds.get(i).format("%.2f"), sizes.get(0));
-            }
         }
-        if (sizes.size() == 2 && !proportional) {
-            System.out.printf(
-                    Locale.ROOT,
-                    "%d outstanding: %d nodes %s/s, %d nodes %s/s: %.2f times; failed %d%n",
-                    setup.outstanding(),
-                    sizes.get(0),
-                    rates.get(0),
-                    sizes.get(1),
-                    rates.get(1),
-                    rates.get(1).median() / rates.get(0).median(),
-                    failed);
-        } else {
-            System.out.println("speedup: failed " + failed);
-        }
+        System.out.println("speedup: failed " + failed);
         return failed;
     }
 
@@ -97,7 +74,7 @@ record SpeedupRun(ElasticSetup setup, List<Integer> sizes, boolean proportional,
             Timeline timeline = recorder.finish(nodes + " nodes, " + outstanding(nodes) + " operations in flight");
             System.out.printf(
                     "  %s; %s%n", watch.layout(cluster.running()), new OperationSummary(watch.operations()).byKind());
-            return new Result(phase.perSecond(), phase.speed(), loop.stopAndCountFailed(), timeline);
+            return new Result(phase.perSecond(), loop.stopAndCountFailed(), timeline);
         } finally {
             BenchmarkMain.remove(directory);
         }

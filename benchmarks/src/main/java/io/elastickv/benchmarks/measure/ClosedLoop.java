@@ -16,10 +16,6 @@ import org.jspecify.annotations.Nullable;
  * A load generator that keeps a fixed number of operations in flight. When an operation completes, the completing
  * thread starts the next operation. The loop runs until it is stopped or has started a given number of operations. An
  * operation counts toward the measurement window in which it completes. An instance can be used only once.
- *
- * <p>With a rate limit, each operation has a scheduled start time and never starts earlier. If an operation starts
- * late, its latency is measured from the scheduled time. A pause of the cluster therefore shows up in the latency of
- * every operation that the pause delayed.
  */
 public final class ClosedLoop implements Load {
 
@@ -37,8 +33,6 @@ public final class ClosedLoop implements Load {
 
     private final Operation operation;
     private final long mostOperations;
-    private final double nanosBetween;
-    private final long beginNanos = System.nanoTime();
     private final AtomicLong started = new AtomicLong();
     private final LongAdder succeeded = new LongAdder();
     private final LongAdder failed = new LongAdder();
@@ -48,20 +42,27 @@ public final class ClosedLoop implements Load {
     private volatile boolean measuring;
     private volatile boolean stopped;
 
-    /** Immediately starts {@code outstanding} operations. The loop starts at most {@code mostOperations} in total. */
-    public ClosedLoop(Operation operation, int outstanding, long mostOperations) {
-        this(operation, outstanding, mostOperations, Double.POSITIVE_INFINITY);
+    /** Starts a loop that keeps {@code outstanding} operations in flight until the loop is stopped. */
+    public ClosedLoop(Operation operation, int outstanding) {
+        this(operation, outstanding, Long.MAX_VALUE);
     }
 
-    /** Starts a loop that is also limited to {@code mostPerSecond} operations per second. */
-    public ClosedLoop(Operation operation, int outstanding, long mostOperations, double mostPerSecond) {
+    /** Immediately starts {@code outstanding} operations. The loop starts at most {@code mostOperations} in total. */
+    public ClosedLoop(Operation operation, int outstanding, long mostOperations) {
         this.operation = operation;
         this.mostOperations = mostOperations;
-        this.nanosBetween = 1e9 / mostPerSecond;
         this.lanes = new CountDownLatch(outstanding);
         for (int i = 0; i < outstanding; i++) {
             new Lane().next();
         }
+    }
+
+    /** Runs {@code count} operations, and returns how many of them have not succeeded within 30 minutes. */
+    public static long complete(long count, int outstanding, Operation operation) throws InterruptedException {
+        ClosedLoop loop = new ClosedLoop(operation, outstanding, count);
+        loop.awaitEnd(30, TimeUnit.MINUTES);
+        loop.stop();
+        return count - loop.succeeded();
     }
 
     @Override
@@ -89,14 +90,6 @@ public final class ClosedLoop implements Load {
     /** Returns the latencies, in microseconds, that were recorded since the previous call. */
     public Histogram takeLatencyMicros() {
         return latencyMicros.getIntervalHistogram();
-    }
-
-    /**
-     * Like {@link #takeLatencyMicros()}, but reuses a histogram from an earlier call. The caller must stop using that
-     * histogram.
-     */
-    Histogram takeLatencyMicros(Histogram recycled) {
-        return latencyMicros.getIntervalHistogram(recycled);
     }
 
     /** Stops starting operations and recording latencies. */
@@ -167,21 +160,7 @@ public final class ClosedLoop implements Load {
                 lanes.countDown();
                 return;
             }
-            if (nanosBetween == 0) {
-                start(index, System.nanoTime());
-                return;
-            }
-            long dueNanos = beginNanos + (long) (index * nanosBetween);
-            long early = dueNanos - System.nanoTime();
-            if (early <= 0) {
-                start(index, dueNanos);
-            } else {
-                CompletableFuture.delayedExecutor(early, TimeUnit.NANOSECONDS, Runnable::run)
-                        .execute(() -> start(index, dueNanos));
-            }
-        }
-
-        private void start(long index, long startNanos) {
+            long startNanos = System.nanoTime();
             CompletableFuture<?> future;
             try {
                 future = operation.start(index);

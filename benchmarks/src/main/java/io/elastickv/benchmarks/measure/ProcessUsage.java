@@ -33,11 +33,6 @@ public final class ProcessUsage {
         return SYSTEM.getCpuLoad();
     }
 
-    /** Returns whether the whole heap is resident from the start. If so, any growth of resident memory is off-heap. */
-    public static boolean heapIsResident() {
-        return ManagementFactory.getRuntimeMXBean().getInputArguments().contains("-XX:+AlwaysPreTouch");
-    }
-
     /**
      * Releases unused native memory to the operating system. Without this step, a later measurement could reuse memory
      * that earlier work has freed, and the resident memory would not grow. Does nothing if the JVM lacks the diagnostic

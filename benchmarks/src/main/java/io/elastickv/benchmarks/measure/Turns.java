@@ -9,8 +9,10 @@ import java.util.function.Supplier;
 
 /**
  * Compares workloads by running them alternately, so that other activity on the machine affects all workloads equally.
+ *
+ * @param window the duration of one measurement
  */
-public final class Turns {
+public record Turns(Duration warmup, Duration window, int rounds) {
     /** A workload and its results. */
     public static final class Series {
         private final String name;
@@ -70,44 +72,18 @@ public final class Turns {
     /** Each pass takes half of the requested warm-up time per workload. */
     private static final int MAX_WARMUP_PASSES = 10;
 
-    private final Duration warmup;
-    private final Duration window;
-    private final int rounds;
-    private long failed;
-
-    public Turns(Duration warmup, Duration window, int rounds) {
-        this.warmup = warmup;
-        this.window = window;
-        this.rounds = rounds;
-    }
-
-    /**
-     * Runs the workloads {@code measured} and {@code baseline} once per round. Prints the median operations per second
-     * of each workload, and the median of the per-round ratios between the two.
-     */
-    public void compare(String what, Supplier<? extends Load> measured, Supplier<? extends Load> baseline)
+    /** Measures two workloads, prints their ratio, and returns the number of failed operations. */
+    public long compare(String what, Supplier<? extends Load> measured, Supplier<? extends Load> baseline)
             throws InterruptedException {
-        Series first = new Series(what, measured);
-        Series second = new Series(what, baseline);
-        warmUp(List.of(first, second));
-        double compiling = runRounds(List.of(first, second));
-        long failures = first.failed + second.failed;
-        failed += failures;
-        System.out.printf(
-                Locale.ROOT,
-                "%s: %,.0f against %,.0f a second, ratio %s, %d failed, JIT compiler %.0f %% busy%n",
-                what,
-                first.rates().median(),
-                second.rates().median(),
-                first.ratiosTo(second).format("%.2f"),
-                failures,
-                100 * compiling);
+        System.out.println(what);
+        Series first = new Series("measured", measured);
+        Series second = new Series("baseline", baseline);
+        measure(List.of(first, second));
+        first.printRatioTo(second);
+        return first.failed + second.failed;
     }
 
-    /**
-     * Runs each workload once per round, and prints each workload's operations per second and failures. The failures
-     * are not added to {@link #failed}, because the caller decides which failures count.
-     */
+    /** Runs each workload once per round, and prints each workload's operations per second and failures. */
     public void measure(List<Series> workloads) throws InterruptedException {
         warmUp(workloads);
         double compiling = runRounds(workloads);
@@ -147,23 +123,8 @@ public final class Turns {
         return compiler.busyShare();
     }
 
-    /** Returns the duration of one measurement. */
-    public Duration window() {
-        return window;
-    }
-
-    /** Returns the number of rounds. */
-    public int rounds() {
-        return rounds;
-    }
-
     /** Returns turns whose warm-up lasts {@code factor} times as long. */
     public Turns withWarmupTimes(int factor) {
         return new Turns(warmup.multipliedBy(factor), window, rounds);
-    }
-
-    /** Returns the number of operations that have failed in {@link #compare}. */
-    public long failed() {
-        return failed;
     }
 }

@@ -43,6 +43,11 @@ public final class Workload {
         return keys;
     }
 
+    /** Returns the pseudorandom key that operation {@code index} uses. */
+    public static Bytes pick(Bytes[] keys, long index) {
+        return keys[Math.floorMod(mix(index), keys.length)];
+    }
+
     /** Returns the value for {@code index}. */
     public static Bytes value(long index, int size) {
         ByteBuffer bytes = ByteBuffer.allocate((size + Long.BYTES - 1) / Long.BYTES * Long.BYTES);

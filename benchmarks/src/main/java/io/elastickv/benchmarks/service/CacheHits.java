@@ -38,14 +38,6 @@ final class CacheHits implements AutoCloseable {
         }
     }
 
-    /**
-     * The cost of one hit.
-     *
-     * @param cpuNanos the CPU time of the reading threads per hit
-     * @param elapsedNanos the duration of the measurement divided by the hits of all threads
-     */
-    record Cost(double cpuNanos, double elapsedNanos) {}
-
     private record Reads(long hits, long cpuNanos) {}
 
     @EnableCaching
@@ -109,7 +101,8 @@ final class CacheHits implements AutoCloseable {
         };
     }
 
-    Cost measure(Call call, int threads, Duration duration) throws InterruptedException, ExecutionException {
+    /** Returns the CPU nanoseconds of the reading threads per hit. */
+    double measure(Call call, int threads, Duration duration) throws InterruptedException, ExecutionException {
         ExecutorService pool = Executors.newFixedThreadPool(threads);
         try {
             long startNanos = System.nanoTime();
@@ -124,7 +117,7 @@ final class CacheHits implements AutoCloseable {
                 hits += reader.get().hits;
                 cpuNanos += reader.get().cpuNanos;
             }
-            return new Cost(cpuNanos / hits, (System.nanoTime() - startNanos) / hits);
+            return cpuNanos / hits;
         } finally {
             pool.shutdown();
         }

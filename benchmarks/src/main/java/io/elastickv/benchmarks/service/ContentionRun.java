@@ -64,7 +64,7 @@ public record ContentionRun(
                 case ONE_SLOT -> new JobQueueRun(turns, cluster, valueBytes).withinSlot();
                 case CROSS_SLOT -> new JobQueueRun(turns, cluster, valueBytes).acrossSlots(baseline);
                 case QUEUE -> new WorkQueueRun(turns, cluster, keyCount, valueBytes).run();
-                case BOUNDED -> new BoundedMapRun(turns, cluster, keyCount, valueBytes, outstanding).run();
+                case BOUNDED -> new MapRun(turns, cluster, keyCount, valueBytes, outstanding).boundedInserts();
                 case WATCH -> new WatchRun(turns, cluster, keyCount, valueBytes, outstanding).run();
                 case PLAIN -> throw new IllegalArgumentException("the part 'plain' starts its own clusters");
             };

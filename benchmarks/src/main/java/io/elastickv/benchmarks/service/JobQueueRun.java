@@ -128,7 +128,7 @@ record JobQueueRun(Turns turns, BenchmarkCluster cluster, int valueBytes) {
     }
 
     private static Series series(String name, LongFunction<CompletableFuture<?>> call) {
-        return new Series(name, () -> new ClosedLoop(call::apply, CALLERS, Long.MAX_VALUE));
+        return new Series(name, () -> new ClosedLoop(call::apply, CALLERS));
     }
 
     private static List<Bytes> sharedKeys(String queue) {

@@ -5,6 +5,7 @@ import io.elastickv.api.NearCacheOptions;
 import io.elastickv.benchmarks.BenchmarkMain;
 import io.elastickv.benchmarks.SingleNode;
 import io.elastickv.benchmarks.measure.MarkdownTable;
+import io.elastickv.benchmarks.measure.Samples;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.spring.cache.CacheSettings;
 import io.elastickv.spring.cache.ElastickvCacheManager;
@@ -13,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -102,10 +102,9 @@ public final class NearCacheCommand implements Callable<Integer> {
     private void print(List<CacheHits> caches) throws InterruptedException, ExecutionException {
         MarkdownTable table = new MarkdownTable(
                 spec.commandLine().getOut(),
-                2,
+                1,
                 List.of(
                         "Call",
-                        "Clock",
                         "Threads",
                         "Near cache, ns",
                         "Plain Caffeine, ns",
@@ -114,35 +113,28 @@ public final class NearCacheCommand implements Callable<Integer> {
                         "Ratio"));
         for (CacheHits.Call call : CacheHits.Call.values()) {
             for (int count : threads) {
-                double[][] cpu = new double[caches.size()][rounds];
-                double[][] elapsed = new double[caches.size()][rounds];
-                for (int round = -WARMUP_ROUNDS; round < rounds; round++) {
-                    for (int i = 0; i < caches.size(); i++) {
-                        CacheHits.Cost cost = caches.get(i).measure(call, count, Duration.ofMillis(millis));
-                        if (round >= 0) {
-                            cpu[i][round] = cost.cpuNanos();
-                            elapsed[i][round] = cost.elapsedNanos();
-                        }
-                    }
-                }
-                table.row(row(call, "thread CPU", count, cpu));
-                table.row(row(call, "elapsed", count, elapsed));
+                table.row(measure(caches, call, count));
             }
         }
     }
 
-    private static List<String> row(CacheHits.Call call, String clock, int threads, double[][] nanos) {
-        double near = median(nanos[0]);
-        List<String> cells =
-                new ArrayList<>(List.of(call.title, clock, Integer.toString(threads), MarkdownTable.number(near)));
-        for (int i = 1; i < nanos.length; i++) {
-            cells.add(MarkdownTable.number(median(nanos[i])));
-            cells.add(MarkdownTable.number(near / median(nanos[i])));
+    private List<String> measure(List<CacheHits> caches, CacheHits.Call call, int threadCount)
+            throws InterruptedException, ExecutionException {
+        List<Samples> nanos = caches.stream().map(cache -> new Samples()).toList();
+        for (int round = -WARMUP_ROUNDS; round < rounds; round++) {
+            for (int i = 0; i < caches.size(); i++) {
+                double cost = caches.get(i).measure(call, threadCount, Duration.ofMillis(millis));
+                if (round >= 0) {
+                    nanos.get(i).add(cost);
+                }
+            }
+        }
+        double near = nanos.get(0).median();
+        List<String> cells = new ArrayList<>(List.of(call.title, "" + threadCount, MarkdownTable.number(near)));
+        for (Samples other : nanos.subList(1, nanos.size())) {
+            cells.add(MarkdownTable.number(other.median()));
+            cells.add(MarkdownTable.number(near / other.median()));
         }
         return cells;
-    }
-
-    private static double median(double[] values) {
-        return Arrays.stream(values).sorted().toArray()[values.length / 2];
     }
 }

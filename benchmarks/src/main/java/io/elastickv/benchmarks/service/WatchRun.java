@@ -49,10 +49,6 @@ record WatchRun(Turns turns, BenchmarkCluster cluster, int keyCount, int valueBy
         return new Series(
                 name,
                 () -> new ClosedLoop(
-                        i -> cluster.nodeFor(i)
-                                .asyncStore()
-                                .put(keys[Math.floorMod(Workload.mix(i), keys.length)], value),
-                        outstanding,
-                        Long.MAX_VALUE));
+                        i -> cluster.nodeFor(i).asyncStore().put(Workload.pick(keys, i), value), outstanding));
     }
 }

@@ -54,6 +54,6 @@ record WorkQueueRun(Turns turns, BenchmarkCluster cluster, int keyCount, int val
     }
 
     private static Series series(String name, ClosedLoop.Operation operation) {
-        return new Series(name, () -> new ClosedLoop(operation, IN_FLIGHT, Long.MAX_VALUE));
+        return new Series(name, () -> new ClosedLoop(operation, IN_FLIGHT));
     }
 }

@@ -13,7 +13,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.UnaryOperator;
@@ -76,9 +75,6 @@ record BulkWrites(LongFunction<Bytes> keys, int count, int valueBytes) {
 
     /** Runs {@code count} operations, several at a time, and throws an exception unless all of them succeed. */
     static void pipeline(long count, int outstanding, ClosedLoop.Operation operation) throws InterruptedException {
-        ClosedLoop loop = new ClosedLoop(operation, outstanding, count);
-        loop.awaitEnd(SingleNode.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-        loop.stop();
-        SingleNode.expect("the number of successful operations", count, loop.succeeded());
+        SingleNode.expect("the number of failed operations", 0, ClosedLoop.complete(count, outstanding, operation));
     }
 }

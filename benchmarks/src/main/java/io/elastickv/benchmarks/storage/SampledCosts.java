@@ -144,8 +144,7 @@ final class SampledCosts {
             throws InterruptedException {
         long seed = ++samples << 32;
         CpuClock clock = new CpuClock();
-        ClosedLoop loop =
-                new ClosedLoop(index -> operation.apply(Workload.mix(seed + index)), outstanding, Long.MAX_VALUE);
+        ClosedLoop loop = new ClosedLoop(index -> operation.apply(Workload.mix(seed + index)), outstanding);
         TimeUnit.NANOSECONDS.sleep(window.toNanos());
         SingleNode.expect("the number of failed operations", 0, loop.stopAndCountFailed());
         return clock.elapsedMicros() / loop.succeeded();

@@ -2,7 +2,6 @@ package io.elastickv.benchmarks.storage;
 
 import io.elastickv.benchmarks.BenchmarkMain;
 import io.elastickv.benchmarks.measure.MarkdownTable;
-import io.elastickv.embedded.StorageEngine;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,8 +17,8 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         usageHelpAutoWidth = true,
-        description = "Measures storage with large slots, large values and large deletions. Each scenario runs as "
-                + "one node in a new JVM.")
+        description = "Measures off-heap storage with large slots, large values and large deletions. Each scenario "
+                + "runs as one node in a new JVM.")
 public final class StorageLimitsCommand implements Callable<Integer> {
 
     @Spec
@@ -32,13 +31,6 @@ public final class StorageLimitsCommand implements Callable<Integer> {
             defaultValue = "large-slot,large-values,slot-merge,delete",
             description = "The scenarios to run. Default: ${DEFAULT-VALUE}")
     private List<StorageLimitsRun.Scenario> scenarios = List.of();
-
-    @Option(
-            names = "--storage",
-            paramLabel = "off-heap|heap",
-            defaultValue = "off-heap",
-            description = "Where values are kept. Default: ${DEFAULT-VALUE}")
-    private StorageEngine storage = StorageEngine.OFF_HEAP;
 
     @Option(
             names = "--percent",
@@ -69,7 +61,7 @@ public final class StorageLimitsCommand implements Callable<Integer> {
         BenchmarkMain.check(spec, "--settle", settleSeconds, 0, 3600);
         MarkdownTable table = new MarkdownTable(spec.commandLine().getOut(), 1, List.of("Measurement", "Result"));
         for (StorageLimitsRun.Scenario scenario : scenarios) {
-            StorageLimitsRun.fork(scenario, storage, percent, settleSeconds, data)
+            StorageLimitsRun.fork(scenario, percent, settleSeconds, data)
                     .forEach((title, figure) -> table.row(List.of(title, MarkdownTable.number(figure))));
         }
         return 0;

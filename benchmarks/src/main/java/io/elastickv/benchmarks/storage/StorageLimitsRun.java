@@ -12,7 +12,6 @@ import io.elastickv.api.SlotView;
 import io.elastickv.benchmarks.ChildJvm;
 import io.elastickv.benchmarks.SingleNode;
 import io.elastickv.benchmarks.measure.ClosedLoop;
-import io.elastickv.benchmarks.measure.CpuClock;
 import io.elastickv.benchmarks.measure.ProcessUsage;
 import io.elastickv.benchmarks.measure.Workload;
 import io.elastickv.embedded.StorageEngine;
@@ -38,34 +37,30 @@ public final class StorageLimitsRun {
     private static final int SLOT = KeySlot.of(Workload.PARTITION);
     private static final int PAGING_ROUNDS = 5;
 
-    private final StorageEngine engine;
     private final int percent;
     private final Duration settle;
     private final Map<String, Double> figures = new LinkedHashMap<>();
 
-    private StorageLimitsRun(StorageEngine engine, int percent, Duration settle) {
-        this.engine = engine;
+    private StorageLimitsRun(int percent, Duration settle) {
         this.percent = percent;
         this.settle = settle;
     }
 
     /** Runs a scenario in a new JVM, and returns its figures under their descriptions. */
-    static Map<String, Double> fork(
-            Scenario scenario, StorageEngine engine, int percent, int settleSeconds, Path parent)
+    static Map<String, Double> fork(Scenario scenario, int percent, int settleSeconds, Path parent)
             throws IOException, InterruptedException {
-        long heapMegabytes = engine == StorageEngine.HEAP ? 256 + 32L * percent : 128;
-        return ChildJvm.run(StorageLimitsRun.class, heapMegabytes, parent, scenario, engine, percent, settleSeconds);
+        return ChildJvm.run(StorageLimitsRun.class, 128, parent, scenario, percent, settleSeconds);
     }
 
     /** The entry point of the JVM that {@link #fork} starts. */
     public static void main(String[] args) {
-        StorageLimitsRun run = new StorageLimitsRun(
-                StorageEngine.valueOf(args[1]), Integer.parseInt(args[2]), Duration.ofSeconds(Long.parseLong(args[3])));
+        StorageLimitsRun run =
+                new StorageLimitsRun(Integer.parseInt(args[1]), Duration.ofSeconds(Long.parseLong(args[2])));
         ChildJvm.serve(args, directory -> run.run(Scenario.valueOf(args[0]), directory.resolve("node")));
     }
 
     private Map<String, Double> run(Scenario scenario, Path directory) throws IOException, InterruptedException {
-        try (SingleNode node = SingleNode.start(engine, directory)) {
+        try (SingleNode node = SingleNode.start(StorageEngine.OFF_HEAP, directory)) {
             switch (scenario) {
                 case LARGE_SLOT -> largeSlot(node);
                 case LARGE_VALUES -> largeValues(node);
@@ -100,8 +95,7 @@ public final class StorageLimitsRun {
                 index -> store.async()
                         .put(Workload.partitionKey(keys + index), Workload.value(index, VALUE_BYTES))
                         .thenCompose(version -> store.async().delete(Workload.partitionKey(keys + index))),
-                16,
-                Long.MAX_VALUE);
+                16);
         SlotView slot = store.slot(SLOT);
         Histogram micros = new Histogram(3);
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(scaled(3_000));
@@ -126,7 +120,7 @@ public final class StorageLimitsRun {
             expect("the size after " + step, values.count(), node.store().size());
             TimeUnit.MILLISECONDS.sleep(settle.toMillis() / 4);
             record(
-                    ProcessUsage.Memory.now().growth(empty, engine) / dataBytes,
+                    ProcessUsage.Memory.now().growth(empty, StorageEngine.OFF_HEAP) / dataBytes,
                     "Memory for %,.0f MB of 10 kB values after %s, as a multiple of the data",
                     dataBytes / 1e6,
                     step);
@@ -140,19 +134,15 @@ public final class StorageLimitsRun {
         admin.splitShard(left, SLOT, TIMEOUT);
         entries.putInto(node.store());
         node.awaitCheckpoints();
-        CpuClock clock = new CpuClock();
         long start = System.nanoTime();
         admin.mergeShards(left, TIMEOUT);
         double seconds = secondsSince(start);
-        double micros = clock.elapsedMicros();
         expect(
                 "the size of the merged slot",
                 entries.count(),
                 node.store().slot(SLOT).size());
         long mebibytes = ((long) entries.count() * (Workload.KEY_BYTES + entries.valueBytes())) >> 20;
-        String merging = "Merging one slot of %,d entries and %,d MiB, %s";
-        record(seconds, merging, entries.count(), mebibytes, "seconds");
-        record(micros / entries.count(), merging, entries.count(), mebibytes, "CPU µs per entry");
+        record(seconds, "Merging one slot of %,d entries and %,d MiB, seconds", entries.count(), mebibytes);
     }
 
     private void delete(SingleNode node) throws InterruptedException {
@@ -172,15 +162,12 @@ public final class StorageLimitsRun {
 
     private void recordFootprint(SingleNode node, String when) {
         ProcessUsage.Memory memory = ProcessUsage.Memory.now();
-        if (engine == StorageEngine.HEAP) {
-            record(memory.heapUsed() / 1e6, "Live heap %s, MB", when);
-        } else {
-            record(
-                    memory.resident() < 0 ? Double.NaN : memory.resident() / 1e6,
-                    "Resident memory %s, including a heap of %,.0f MB, MB",
-                    when,
-                    memory.heapCommitted() / 1e6);
-        }
+
+        record(
+                memory.resident() < 0 ? Double.NaN : memory.resident() / 1e6,
+                "Resident memory %s, including a heap of %,.0f MB, MB",
+                when,
+                memory.heapCommitted() / 1e6);
         record(node.diskBytes() / 1e6, "Disk space %s, MB", when);
     }
 

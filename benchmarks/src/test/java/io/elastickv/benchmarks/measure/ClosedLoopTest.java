@@ -56,27 +56,12 @@ class ClosedLoopTest {
     }
 
     @Test
-    void keepsToTheRateAndMeasuresFromWhenAnOperationWasDue() throws Exception {
-        // The first operation holds up the loop, which could otherwise finish before the measurement begins.
-        CompletableFuture<Long> first = new CompletableFuture<>();
-        long before = System.nanoTime();
-        ClosedLoop loop = new ClosedLoop(
-                index -> {
-                    long until = System.nanoTime() + 50_000_000;
-                    while (index == 50 && System.nanoTime() < until) {
-                        Thread.onSpinWait();
-                    }
-                    return index == 0 ? first : CompletableFuture.completedFuture(index);
-                },
-                1,
-                100,
-                1000);
-        loop.measure();
-        first.complete(0L);
-        assertThat(loop.awaitEnd(10, TimeUnit.SECONDS)).isTrue();
-        assertThat(System.nanoTime() - before).isGreaterThanOrEqualTo(99_000_000);
-        assertThat(loop.takeLatencyMicros().getCountBetweenValues(20_000, 10_000_000))
-                .isGreaterThan(20);
+    void completeCountsTheOperationsThatDidNotSucceed() throws Exception {
+        ClosedLoop.Operation failsTwice = index -> index < 2
+                ? CompletableFuture.failedFuture(new IllegalStateException("on purpose"))
+                : CompletableFuture.completedFuture(index);
+
+        assertThat(ClosedLoop.complete(10, 3, failsTwice)).isEqualTo(2);
     }
 
     @Test

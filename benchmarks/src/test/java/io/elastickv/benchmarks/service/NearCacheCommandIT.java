@@ -11,13 +11,13 @@ import picocli.CommandLine;
 @Tag("extended")
 class NearCacheCommandIT {
     @Test
-    void printsARowForEachCallAndClock() {
+    void printsARowForEachCall() {
         StringWriter out = new StringWriter();
         int exit = new CommandLine(new NearCacheCommand())
                 .setOut(new PrintWriter(out))
                 .execute("--threads=2", "--keys=10", "--rounds=1", "--millis=1");
         assertThat(exit).isZero();
         assertThat(out.toString().lines().filter(line -> line.contains("| 2 |")))
-                .hasSize(6);
+                .hasSize(3);
     }
 }
