@@ -47,6 +47,18 @@
             <artifactId>elastickv-spring-cache</artifactId>
             <version>${project.version}</version>
         </dependency>
+        <!-- The demo's cluster launcher and plotter, which need none of the demo's other dependencies. -->
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-samples</artifactId>
+            <version>${project.version}</version>
+            <exclusions>
+                <exclusion>
+                    <groupId>*</groupId>
+                    <artifactId>*</artifactId>
+                </exclusion>
+            </exclusions>
+        </dependency>
         <!-- The near cache is compared with Spring's Caffeine cache, which needs the next two libraries. -->
         <dependency>
             <groupId>org.springframework</groupId>

@@ -15,12 +15,10 @@ import io.elastickv.benchmarks.storage.StorageRow;
 import io.elastickv.embedded.LoadSpreading;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.Tls;
+import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.UUID;
@@ -30,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -179,12 +178,8 @@ public final class BenchmarkMain implements Callable<Integer> {
             description = "The number of shards. Default: ${DEFAULT-VALUE}")
     private int shards = 8;
 
-    @Option(
-            names = "--data",
-            paramLabel = "DIR",
-            description = "The parent of the benchmark's data directory, which is removed at the end. The results "
-                    + "depend on this disk. Default: the JVM's directory for temporary files")
-    private @Nullable Path data;
+    @Mixin
+    private Workspace workspace = new Workspace();
 
     /**
      * Runs the benchmark. The exit code is 0 if all operations succeeded, 1 if some failed, and 2 if the command line
@@ -240,21 +235,12 @@ public final class BenchmarkMain implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(), "--idle, --tls, --services, --contention, --against: choose one of them");
         }
-        Path parent = data != null ? data : Path.of(System.getProperty("java.io.tmpdir"));
-        Path directory = Files.createTempDirectory(Files.createDirectories(parent), "elastickv-benchmark-");
-        // Remove the files even after an interrupt, because a run can write gigabytes.
-        Thread cleaner = new Thread(() -> remove(directory), "elastickv-benchmark-cleaner");
-        Runtime.getRuntime().addShutdownHook(cleaner);
-        System.out.printf(
-                Locale.ROOT,
-                "JDK %s, %d processors, machine load %.2f at the start, files in %s%n",
-                Runtime.version(),
-                Runtime.getRuntime().availableProcessors(),
-                ProcessUsage.machineLoad(),
-                parent);
+        ProcessUsage.printMachine();
         BenchmarkCluster.Settings settings = new BenchmarkCluster.Settings(shards, storage);
         System.out.printf(Locale.ROOT, "3 nodes, %d shards, %s, %d B values%n", shards, storage, valueBytes);
-        return run(settings, directory) == 0 ? 0 : 1;
+        try (TemporaryDirectory directory = workspace.create()) {
+            return run(settings, directory.path()) == 0 ? 0 : 1;
+        }
     }
 
     /** Runs the selected benchmark and returns the number of failed operations. */
@@ -266,14 +252,14 @@ public final class BenchmarkMain implements Callable<Integer> {
         }
         Turns turns = new Turns(Duration.ofSeconds(warmupSeconds), window, rounds);
         if (services) {
-            try (BenchmarkCluster cluster = BenchmarkCluster.start(settings, directory)) {
+            try (BenchmarkCluster cluster = new BenchmarkCluster(settings, directory)) {
                 return new MapRun(turns, cluster, keys, valueBytes, load).puts();
             }
         }
         ComparisonRun comparison = new ComparisonRun(turns, keys, valueBytes, load);
         if (tls) {
-            BenchmarkCluster.Settings encrypted =
-                    settings.with(Tls.sharedSecret(UUID.randomUUID().toString()));
+            Tls secret = Tls.sharedSecret(UUID.randomUUID().toString());
+            BenchmarkCluster.Settings encrypted = settings.with(builder -> builder.tls(secret));
             return comparison.run("with TLS and without", encrypted, settings, directory);
         }
         if (against != null) {
@@ -303,16 +289,6 @@ public final class BenchmarkMain implements Callable<Integer> {
         if (value < least || value > most) {
             throw new ParameterException(
                     spec.commandLine(), option + " " + value + ": must be within " + least + "-" + most);
-        }
-    }
-
-    public static void remove(Path directory) {
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(file);
-            }
-        } catch (IOException | UncheckedIOException e) {
-            System.err.println("cannot remove the directory " + directory + "; delete it manually: " + e);
         }
     }
 }

@@ -6,7 +6,6 @@ import io.elastickv.api.Bytes;
 import io.elastickv.benchmarks.measure.ClosedLoop;
 import io.elastickv.benchmarks.measure.Turns;
 import io.elastickv.benchmarks.measure.Workload;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -20,11 +19,11 @@ public record ComparisonRun(Turns turns, int keyCount, int valueBytes, int outst
 
     /** Runs the comparison and returns the number of failed operations. */
     public long run(String what, BenchmarkCluster.Settings measured, BenchmarkCluster.Settings baseline, Path directory)
-            throws IOException, InterruptedException {
+            throws InterruptedException {
         Bytes[] keys = Workload.keys(keyCount);
         Bytes value = Workload.value(0, valueBytes);
-        try (BenchmarkCluster one = BenchmarkCluster.start(measured, directory.resolve("measured"));
-                BenchmarkCluster other = BenchmarkCluster.start(baseline, directory.resolve("baseline"))) {
+        try (BenchmarkCluster one = new BenchmarkCluster(measured, directory.resolve("measured"));
+                BenchmarkCluster other = new BenchmarkCluster(baseline, directory.resolve("baseline"))) {
             // Automation is switched off because the load saturates the nodes. A saturated cluster could split shards,
             // and the two clusters would then have different shards.
             one.node(0).admin().setAutomation(Automation.OFF, ADMIN_TIMEOUT);
@@ -42,6 +41,6 @@ public record ComparisonRun(Turns turns, int keyCount, int valueBytes, int outst
 
     private ClosedLoop load(BenchmarkCluster cluster, Bytes[] keys, Call call) {
         return new ClosedLoop(
-                index -> call.start(cluster.nodeFor(index).asyncStore(), Workload.pick(keys, index)), outstanding);
+                index -> call.start(cluster.node(index).asyncStore(), Workload.pick(keys, index)), outstanding);
     }
 }

@@ -1,7 +1,6 @@
 package io.elastickv.benchmarks;
 
 import io.elastickv.benchmarks.measure.ProcessUsage;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
@@ -9,8 +8,8 @@ import java.util.Locale;
 /** Measures the CPU usage of an idle cluster. */
 record IdleRun(Duration warmup, Duration window, int rounds) {
 
-    void run(BenchmarkCluster.Settings settings, Path directory) throws IOException, InterruptedException {
-        try (BenchmarkCluster cluster = BenchmarkCluster.start(settings, directory)) {
+    void run(BenchmarkCluster.Settings settings, Path directory) throws InterruptedException {
+        try (BenchmarkCluster cluster = new BenchmarkCluster(settings, directory)) {
             Thread.sleep(warmup.toMillis());
             for (int round = 0; round < rounds; round++) {
                 long before = ProcessUsage.cpuNanos();

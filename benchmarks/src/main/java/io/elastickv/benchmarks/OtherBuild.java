@@ -3,11 +3,11 @@ package io.elastickv.benchmarks;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.StorageEngine;
+import io.elastickv.samples.LocalCluster;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
-import java.util.List;
 
 /**
  * Loads the library of another commit into this process from that commit's benchmark jar. Only the API and SLF4J
@@ -29,17 +29,18 @@ public final class OtherBuild extends URLClassLoader {
         return findResource(Elastickv.class.getName().replace('.', '/') + ".class") != null;
     }
 
-    ElastickvNode start(String name, int port, List<String> seeds, Path directory, BenchmarkCluster.Settings settings) {
+    ElastickvNode start(LocalCluster.Member member, BenchmarkCluster.Settings settings) {
         Thread thread = Thread.currentThread();
         ClassLoader before = thread.getContextClassLoader();
         thread.setContextClassLoader(this);
         try {
             Class<?> type = loadClass(Elastickv.class.getName());
             Object builder = type.getMethod("builder").invoke(null);
-            type.getMethod("name", String.class).invoke(builder, name);
-            type.getMethod("address", String.class, int.class).invoke(builder, "127.0.0.1", port);
-            type.getMethod("seeds", String[].class).invoke(builder, (Object) seeds.toArray(String[]::new));
-            type.getMethod("dataDirectory", Path.class).invoke(builder, directory);
+            type.getMethod("name", String.class).invoke(builder, member.name());
+            type.getMethod("address", String.class, int.class).invoke(builder, LocalCluster.HOST, member.port());
+            type.getMethod("seeds", String[].class)
+                    .invoke(builder, (Object) member.contacts().toArray(String[]::new));
+            type.getMethod("dataDirectory", Path.class).invoke(builder, member.directory());
             type.getMethod("shards", int.class).invoke(builder, settings.shards());
             Class<?> storage = loadClass(StorageEngine.class.getName());
             type.getMethod("storage", storage)

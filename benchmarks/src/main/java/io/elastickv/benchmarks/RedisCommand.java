@@ -2,14 +2,16 @@ package io.elastickv.benchmarks;
 
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.redis.RedisAdapter;
+import io.elastickv.samples.LocalCluster;
+import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -79,11 +81,8 @@ final class RedisCommand implements Callable<Integer> {
                     + "compiler is almost idle. Default: ${DEFAULT-VALUE}")
     private int warmupPasses = 15;
 
-    @Option(
-            names = "--data",
-            paramLabel = "DIR",
-            description = "The parent of the data directories. Default: the JVM's directory for temporary files")
-    private Path data = Path.of(System.getProperty("java.io.tmpdir"));
+    @Mixin
+    private Workspace workspace = new Workspace();
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -92,22 +91,20 @@ final class RedisCommand implements Callable<Integer> {
         BenchmarkMain.check(spec, "--warmup-passes", warmupPasses, 1, 100);
         pipelines.forEach(pipeline -> BenchmarkMain.check(spec, "--pipelines", pipeline, 1, 10_000));
         sizes.forEach(size -> BenchmarkMain.check(spec, "--sizes", size, 1, BenchmarkMain.MAX_KEYS));
-        Path directory = Files.createTempDirectory(Files.createDirectories(data), "elastickv-benchmark-");
         BenchmarkCluster.Settings settings = new BenchmarkCluster.Settings(8, StorageEngine.OFF_HEAP);
         List<RedisAdapter> adapters = new ArrayList<>();
-        try (BenchmarkCluster cluster = BenchmarkCluster.start(settings, directory)) {
+        try (TemporaryDirectory directory = workspace.create();
+                BenchmarkCluster cluster = new BenchmarkCluster(settings, directory.path())) {
             try {
                 cluster.nodes()
                         .forEach(node -> adapters.add(RedisAdapter.builder(node)
                                 .bind("127.0.0.1", 0)
                                 .timeout(Duration.ofSeconds(60))
                                 .start()));
-                measure(new RedisPort(adapters.get(0).address().getPort()), directory);
+                measure(new RedisPort(adapters.get(0).address().getPort()), directory.path());
             } finally {
                 adapters.forEach(RedisAdapter::close);
             }
-        } finally {
-            BenchmarkMain.remove(directory);
         }
         return 0;
     }
@@ -120,16 +117,13 @@ final class RedisCommand implements Callable<Integer> {
                 warmupPasses,
                 spec.commandLine().getOut());
         if (!noStrings) {
-            RedisPort redis = new RedisPort(BenchmarkCluster.freePorts().get(0));
+            RedisPort redis = new RedisPort(LocalCluster.freePort());
             Process server = startRedis(redis.port(), directory);
-            Thread hook = new Thread(server::destroyForcibly, "elastickv-benchmark-cleaner");
-            Runtime.getRuntime().addShutdownHook(hook);
             try {
                 SingleNode.await("redis-server to start", () -> answers(redis));
                 run.compareStrings(redis, pipelines);
             } finally {
                 server.destroyForcibly().waitFor();
-                Runtime.getRuntime().removeShutdownHook(hook);
             }
         }
         if (!noCollections) {

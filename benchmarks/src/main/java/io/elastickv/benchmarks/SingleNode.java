@@ -13,8 +13,8 @@ import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.raft.contract.CheckpointCallback;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
+import io.elastickv.samples.LocalCluster;
 import java.io.File;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,6 +24,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 
 /** A cluster of one node in this process. The node never splits or merges shards on its own. */
 public final class SingleNode implements AutoCloseable {
@@ -40,12 +41,9 @@ public final class SingleNode implements AutoCloseable {
     private final Path directory;
     private ElastickvNode node;
 
-    private SingleNode(Elastickv builder, StorageEngine engine, Path directory) throws IOException {
-        this.builder = builder.name("n1")
-                .address("127.0.0.1", BenchmarkCluster.freePorts().get(0))
-                .dataDirectory(directory)
-                .storage(engine)
-                .requestTimeout(Duration.ofMinutes(1));
+    private SingleNode(UnaryOperator<Elastickv> customization, StorageEngine engine, Path directory) {
+        var member = new LocalCluster.Member("n1", LocalCluster.freePort(), false, List.of(), directory);
+        this.builder = customization.apply(member.builder()).storage(engine).requestTimeout(Duration.ofMinutes(1));
         this.directory = directory;
         this.node = builder.start();
         node.awaitReady(TIMEOUT);
@@ -53,13 +51,13 @@ public final class SingleNode implements AutoCloseable {
     }
 
     /** Starts a node with the default settings. */
-    public static SingleNode start(StorageEngine engine, Path directory) throws IOException {
-        return new SingleNode(Elastickv.builder(), engine, directory);
+    public static SingleNode start(StorageEngine engine, Path directory) {
+        return new SingleNode(UnaryOperator.identity(), engine, directory);
     }
 
     /** Starts a node that writes no routine checkpoints, so that their cost is not added to other measurements. */
-    public static SingleNode startWithoutRoutineCheckpoints(StorageEngine engine, Path directory) throws IOException {
-        return new SingleNode(Elastickv.builder().checkpoints(1L << 40, 1L << 40), engine, directory);
+    public static SingleNode startWithoutRoutineCheckpoints(StorageEngine engine, Path directory) {
+        return new SingleNode(builder -> builder.checkpoints(1L << 40, 1L << 40), engine, directory);
     }
 
     public ElastickvNode node() {

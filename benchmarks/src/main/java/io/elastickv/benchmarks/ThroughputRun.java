@@ -71,7 +71,7 @@ record ThroughputRun(
             values[i] = Workload.value(i, valueBytes);
         }
         long failed = 0;
-        try (BenchmarkCluster cluster = BenchmarkCluster.start(settings, directory)) {
+        try (BenchmarkCluster cluster = new BenchmarkCluster(settings, directory)) {
             failed += fill(cluster, keys, values);
             System.out.println(
                     "op   via      outstanding     ops/s   p50 us   p99 us p99.9 us  CPU us/op  failed  fsyncs/s"

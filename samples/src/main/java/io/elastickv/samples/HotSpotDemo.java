@@ -51,6 +51,7 @@ import picocli.CommandLine.Option;
 public final class HotSpotDemo implements Callable<Integer> {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
     private static final int NODES = 5;
     private static final int KEYS = 20_000;
     private static final int KEYS_OF_ONE_SLOT = 2_000;
@@ -175,14 +176,25 @@ public final class HotSpotDemo implements Callable<Integer> {
                 return run(client, List.of(client.asyncStore()));
             }
         }
-        try (LocalNodes nodes = new LocalNodes(port, 8, storage)) {
+        try (var directory = TemporaryDirectory.create("elastickv-sample-");
+                var cluster = new LocalCluster<>(directory.path(), port, this::startNode)) {
             out.println("starting " + NODES
                     + " nodes; because they share this machine's processors, they are configured to spread any "
                     + "uneven load, even if no node is saturated");
-            nodes.spreadLoad(LoadSpreading.WHEN_UNEVEN);
-            nodes.form(NODES);
-            return run(nodes.any(), nodes.stores());
+            cluster.form(NODES, node -> node.awaitReady(READY_TIMEOUT));
+            List<ElastickvNode> nodes = cluster.nodes();
+            return run(
+                    nodes.get(0), nodes.stream().map(ElastickvNode::asyncStore).toList());
         }
+    }
+
+    private ElastickvNode startNode(LocalCluster.Member member) {
+        return member.builder()
+                .shards(8)
+                .eventLoops(1)
+                .storage(storage)
+                .spreadLoad(LoadSpreading.WHEN_UNEVEN)
+                .start();
     }
 
     private int run(ElastickvNode node, List<AsyncKeyValueStore> stores) throws InterruptedException, IOException {

@@ -54,7 +54,8 @@ final class Resources implements AutoCloseable {
         }
     }
 
-    private static void close(AutoCloseable resource) {
+    /** Closes one resource, and logs a failure instead of throwing it. */
+    static void close(AutoCloseable resource) {
         try {
             resource.close();
         } catch (Exception e) {

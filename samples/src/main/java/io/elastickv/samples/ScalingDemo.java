@@ -44,6 +44,7 @@ import picocli.CommandLine.Option;
 public final class ScalingDemo implements Callable<Integer> {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
     private static final int LEAST_NODES = 3;
     private static final int MOST_NODES = 6;
     private static final int KEYS = 2_000;
@@ -106,12 +107,13 @@ public final class ScalingDemo implements Callable<Integer> {
                 present.mark(text);
             }
         };
-        try (LocalNodes nodes = new LocalNodes(port, 12, storage);
-                InProcess provisioner = new InProcess(nodes, news)) {
-            nodes.scaling(policy(), provisioner);
+        try (var directory = TemporaryDirectory.create("elastickv-sample-");
+                var provisioner = new InProcess(directory.path(), news)) {
+            LocalCluster<ElastickvNode> nodes = provisioner.nodes;
             out.println("starting " + LEAST_NODES + " nodes");
-            nodes.form(LEAST_NODES);
-            try (ElastickvNode client = nodes.client()) {
+            nodes.form(LEAST_NODES, node -> node.awaitReady(READY_TIMEOUT));
+            try (ElastickvNode client = nodes.client().start()) {
+                client.awaitReady(READY_TIMEOUT);
                 ClusterView cluster = client.cluster();
                 recorder[0] = new Recorder(
                         () -> cluster,
@@ -138,7 +140,7 @@ public final class ScalingDemo implements Callable<Integer> {
                 .withTimes(Duration.ofSeconds(3), Duration.ofSeconds(8), Duration.ofSeconds(5));
     }
 
-    private int run(LocalNodes nodes, ElastickvNode client, Recorder recorder) throws Exception {
+    private int run(LocalCluster<ElastickvNode> nodes, ElastickvNode client, Recorder recorder) throws Exception {
         client.admin().setAutomation(Automation.ALL, TIMEOUT);
         Storm storm =
                 new Storm(List.of(client.asyncStore()), Storm.keysIn(any -> true, KEYS), Storm.uniform(KEYS), 0.5);
@@ -219,9 +221,9 @@ public final class ScalingDemo implements Callable<Integer> {
     }
 
     /** A provisioner that starts and stops nodes in this process, one at a time, on its own thread. */
-    private static final class InProcess implements NodeProvisioner, AutoCloseable {
+    private final class InProcess implements NodeProvisioner, AutoCloseable {
 
-        private final LocalNodes nodes;
+        private final LocalCluster<ElastickvNode> nodes;
         private final Consumer<String> news;
         private final ExecutorService thread = Executors.newSingleThreadExecutor(task -> {
             Thread made = new Thread(task, "scaling-demo-nodes");
@@ -229,23 +231,36 @@ public final class ScalingDemo implements Callable<Integer> {
             return made;
         });
 
-        InProcess(LocalNodes nodes, Consumer<String> news) {
-            this.nodes = nodes;
+        InProcess(Path directory, Consumer<String> news) {
+            this.nodes = new LocalCluster<>(directory, port, this::startNode);
             this.news = news;
+        }
+
+        private ElastickvNode startNode(LocalCluster.Member member) {
+            return member.builder()
+                    .shards(12)
+                    .eventLoops(1)
+                    .storage(storage)
+                    .scaling(policy(), this)
+                    .start();
         }
 
         @Override
         public void addNodes(int count, String reason) {
             news.accept(count + " more wanted: " + reason);
             for (int i = 0; i < count; i++) {
-                thread.execute(() -> news.accept(nodes.add() + " has joined"));
+                thread.execute(() -> {
+                    ElastickvNode node = nodes.add();
+                    node.awaitReady(READY_TIMEOUT);
+                    news.accept(node.name() + " has joined");
+                });
             }
         }
 
         @Override
         public void nodeReleased(String node) {
             thread.execute(() -> {
-                nodes.remove(node);
+                nodes.stop(node);
                 news.accept(node + " was drained, and is stopped");
             });
         }
@@ -253,6 +268,7 @@ public final class ScalingDemo implements Callable<Integer> {
         @Override
         public void close() {
             thread.shutdownNow();
+            nodes.close();
         }
     }
 }

@@ -1,23 +1,13 @@
 package io.elastickv.samples;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
-import org.jspecify.annotations.Nullable;
 
 /** A directory that is deleted with all its contents when this object is closed. */
-final class TemporaryDirectory implements AutoCloseable {
-
-    private final Path path;
-
-    private TemporaryDirectory(Path path) {
-        this.path = path;
-    }
+public record TemporaryDirectory(Path path) implements AutoCloseable {
 
     /**
      * Creates a new directory in the JVM's directory for temporary files.
@@ -33,36 +23,23 @@ final class TemporaryDirectory implements AutoCloseable {
         }
     }
 
-    Path path() {
-        return path;
-    }
-
     @Override
     public void close() {
+        delete(path);
+    }
+
+    /** Deletes a file or a directory with all its contents. Files that no longer exist are ignored. */
+    public static void delete(Path path) {
+        File[] children = Files.isSymbolicLink(path) ? null : path.toFile().listFiles();
+        if (children != null) {
+            for (File child : children) {
+                delete(child.toPath());
+            }
+        }
         try {
-            Files.walkFileTree(path, new SimpleFileVisitor<>() {
-                @Override
-                public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
-                    Files.deleteIfExists(file);
-                    return FileVisitResult.CONTINUE;
-                }
-
-                @Override
-                public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
-                    if (e instanceof NoSuchFileException) {
-                        return FileVisitResult.CONTINUE; // The file has already been deleted.
-                    }
-                    throw e;
-                }
-
-                @Override
-                public FileVisitResult postVisitDirectory(Path directory, @Nullable IOException e) throws IOException {
-                    Files.deleteIfExists(directory);
-                    return FileVisitResult.CONTINUE;
-                }
-            });
+            Files.deleteIfExists(path);
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot remove the temporary directory " + path, e);
+            throw new UncheckedIOException("cannot remove the temporary file " + path, e);
         }
     }
 }

@@ -5,8 +5,7 @@ import io.elastickv.benchmarks.measure.Load;
 import io.elastickv.benchmarks.measure.ProcessUsage;
 import io.elastickv.benchmarks.measure.ThreadLoad;
 import io.elastickv.benchmarks.measure.Workload;
-import java.io.IOException;
-import java.nio.file.Files;
+import io.elastickv.samples.LocalCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,12 +17,6 @@ import java.util.function.Supplier;
 
 /** Measures one store in a separate JVM on behalf of {@link PeersMain}. */
 final class ContenderMain {
-
-    /**
-     * The results file in the run's directory. Each line has the name of a load, its operations per second and the CPU
-     * microseconds per operation.
-     */
-    static final String RESULTS = "results.tsv";
 
     private static final int KEYS = 100_000;
     private static final int VALUE_BYTES = 100;
@@ -43,32 +36,36 @@ final class ContenderMain {
      * Runs the measurement. The arguments are the store, the directory, the warm-up seconds and the seconds per
      * measurement.
      */
-    public static void main(String[] args) throws IOException, InterruptedException {
-        // Halt on failure, because the stores have threads that would keep the JVM alive.
-        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> {
-            failure.printStackTrace();
-            Runtime.getRuntime().halt(1);
+    public static void main(String[] args) {
+        ChildJvm.serve(() -> {
+            ContenderMain main = new ContenderMain(start(PeersMain.Store.valueOf(args[0]), Path.of(args[1])));
+            return request -> main.run(Integer.parseInt(args[2]), Integer.parseInt(args[3]));
         });
-        Path directory = Path.of(args[1]);
-        ContenderMain main = new ContenderMain(
-                switch (PeersMain.Store.valueOf(args[0])) {
-                    case ELASTICKV, RELEASE -> ElastickvContender.builtIn(directory);
-                    case JGROUPS_RAFT -> ElastickvContender.onJGroupsRaft(directory);
-                    case RHEAKV -> new RheaKvContender(BenchmarkCluster.freePorts(), directory);
-                    case HAZELCAST -> new HazelcastContender(BenchmarkCluster.freePorts());
-                });
-        int warmup = Integer.parseInt(args[2]);
-        int seconds = Integer.parseInt(args[3]);
-        main.fill();
-        main.measure("1 put", new ThreadLoad(1, thread -> main.putAndWait()), warmup / 2, seconds);
-        main.measure("64 puts after 1", inFlight(64, main::put), RISE_SECONDS, seconds);
-        main.measure("64 puts", inFlight(64, main::put), warmup / 2, seconds);
-        main.measure("256 puts", inFlight(256, main::put), 1, seconds);
-        main.measure("1 get", new ThreadLoad(1, thread -> main.getAndWait()), warmup / 5, seconds);
-        main.measure("64 gets", inFlight(64, main::get), warmup / 5, seconds);
-        main.measure("256 gets", inFlight(256, main::get), 1, seconds);
-        Files.write(directory.resolve(RESULTS), main.results);
-        Runtime.getRuntime().halt(0);
+    }
+
+    private static Contender start(PeersMain.Store store, Path directory) {
+        return switch (store) {
+            case ELASTICKV, RELEASE -> ElastickvContender.builtIn(directory);
+            case JGROUPS_RAFT -> ElastickvContender.onJGroupsRaft(directory);
+            case RHEAKV -> new RheaKvContender(LocalCluster.freePorts(3), directory);
+            case HAZELCAST -> new HazelcastContender(LocalCluster.freePorts(3));
+        };
+    }
+
+    /**
+     * Returns the results, separated by semicolons. Each result has the name of a load, its operations per second and
+     * the CPU microseconds per operation, separated by tabs.
+     */
+    private String run(int warmup, int seconds) throws InterruptedException {
+        requireNoFailures(ClosedLoop.complete(KEYS, 256, index -> store.put(pick(3), keys[(int) index], value)));
+        measure("1 put", new ThreadLoad(1, thread -> putAndWait()), warmup / 2, seconds);
+        measure("64 puts after 1", inFlight(64, this::put), RISE_SECONDS, seconds);
+        measure("64 puts", inFlight(64, this::put), warmup / 2, seconds);
+        measure("256 puts", inFlight(256, this::put), 1, seconds);
+        measure("1 get", new ThreadLoad(1, thread -> getAndWait()), warmup / 5, seconds);
+        measure("64 gets", inFlight(64, this::get), warmup / 5, seconds);
+        measure("256 gets", inFlight(256, this::get), 1, seconds);
+        return String.join(";", results);
     }
 
     private static int pick(int bound) {
@@ -97,12 +94,6 @@ final class ContenderMain {
         }
     }
 
-    private void fill() throws InterruptedException {
-        ClosedLoop loop = new ClosedLoop(index -> store.put(pick(3), keys[(int) index], value), 256, KEYS);
-        loop.awaitEnd(10, TimeUnit.MINUTES);
-        end(loop);
-    }
-
     private static Load inFlight(int count, Supplier<CompletableFuture<?>> operation) {
         return new ClosedLoop(index -> operation.get(), count);
     }
@@ -117,14 +108,12 @@ final class ContenderMain {
         double rate = count * 1e9 / (System.nanoTime() - began);
         double cpuMicros = (ProcessUsage.cpuNanos() - cpuBefore) / 1e3 / count;
         results.add(name + "\t" + rate + "\t" + cpuMicros);
-        end(load);
+        requireNoFailures(load.stopAndCountFailed());
     }
 
-    private static void end(Load load) throws InterruptedException {
-        long failed = load.stopAndCountFailed();
+    private static void requireNoFailures(long failed) {
         if (failed > 0) {
-            throw new IllegalStateException(
-                    "operations failed: " + (load instanceof ClosedLoop loop ? loop.failures() : failed));
+            throw new IllegalStateException(failed + " operations failed");
         }
     }
 }

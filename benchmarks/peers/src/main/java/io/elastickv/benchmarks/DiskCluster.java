@@ -1,14 +1,15 @@
 package io.elastickv.benchmarks;
 
-import java.io.BufferedReader;
+import io.elastickv.samples.LocalCluster;
+import io.elastickv.samples.TemporaryDirectory;
 import java.io.File;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.Writer;
+import java.lang.ProcessBuilder.Redirect;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +18,6 @@ import java.util.Properties;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Option;
 
 /**
@@ -66,7 +66,7 @@ final class DiskCluster implements AutoCloseable {
     private final Path directory;
     private final Properties state = new Properties();
     private final Map<String, MemoryCgroup> cgroups = new ConcurrentSkipListMap<>();
-    private final Map<String, Process> running = new ConcurrentSkipListMap<>();
+    private final LocalCluster<ChildJvm> running;
     private boolean eager;
 
     /** Opens or creates the cluster's directory, but starts no process. */
@@ -75,13 +75,14 @@ final class DiskCluster implements AutoCloseable {
         this.store = store;
         this.name = name;
         directory = Files.createDirectories(options.directory.toAbsolutePath().resolve(name));
+        running = new LocalCluster<>(directory, this::startProcess);
         if (Files.exists(directory.resolve(STATE))) {
             try (Reader in = Files.newBufferedReader(directory.resolve(STATE))) {
                 state.load(in);
             }
         } else {
-            List<Integer> ports = BenchmarkCluster.freePorts();
-            String seeds = ports.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
+            List<Integer> ports = LocalCluster.freePorts(3);
+            String seeds = String.join(",", LocalCluster.addresses(ports));
             for (int port : ports) {
                 save(MEMBER + "n" + port, port + " seeds " + seeds);
             }
@@ -155,36 +156,44 @@ final class DiskCluster implements AutoCloseable {
     }
 
     private synchronized void launch(String member) throws IOException {
-        MemoryCgroup cgroup = cgroups.get(member);
-        if (cgroup == null) {
-            cgroup = new MemoryCgroup(name + "-" + member, options.memory << 20);
-            cgroups.put(member, cgroup);
+        if (!cgroups.containsKey(member)) {
+            cgroups.put(member, new MemoryCgroup(name + "-" + member, options.memory << 20));
         }
-        List<String> classPath = new ArrayList<>(options.classPath);
-        if (store == Store.DISK) {
-            classPath.add(diskLibraries() + File.separator + "*");
-        }
-        classPath.add(System.getProperty("java.class.path"));
-        List<String> command = new ArrayList<>(cgroup.commandPrefix());
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(PeersMain.JVM_OPTIONS);
-        command.addAll(List.of("-Xmx" + options.heap + "m", "-XX:+ExitOnOutOfMemoryError", "-Delastickv.log=INFO"));
+        String[] stored = state.getProperty(MEMBER + member, "").split(" ");
+        List<String> contacts = List.of(stored[2].split(","));
+        running.start(new LocalCluster.Member(
+                member, Integer.parseInt(stored[0]), stored[1].equals("join"), contacts, directory.resolve(member)));
+    }
+
+    private ChildJvm startProcess(LocalCluster.Member member) {
+        String fullName = name + "-" + member.name();
+        List<String> jvmOptions = new ArrayList<>(PeersMain.JVM_OPTIONS);
+        jvmOptions.addAll(List.of("-Xmx" + options.heap + "m", "-XX:+ExitOnOutOfMemoryError", "-Delastickv.log=INFO"));
         // RheaKV writes logs to the home directory, and a killed node may leave its native library behind.
-        command.addAll(List.of("-Duser.home=" + directory, "-Djava.io.tmpdir=" + directory));
-        options.jvmOptions.forEach(option -> command.add(option.replace("{node}", name + "-" + member)));
-        command.addAll(List.of("-cp", String.join(File.pathSeparator, classPath), DiskNodeMain.class.getName()));
-        command.addAll(List.of(store.name(), directory.resolve(member).toString()));
-        command.addAll(List.of(state.getProperty(MEMBER + member, "").split(" ")));
-        command.addAll(List.of("" + (options.memory << 20), "" + eager));
-        Process process = new ProcessBuilder(command)
-                .redirectError(ProcessBuilder.Redirect.appendTo(log(member).toFile()))
-                .start();
-        running.put(member, process);
-        cgroup.watch(process);
+        jvmOptions.addAll(List.of("-Duser.home=" + directory, "-Djava.io.tmpdir=" + directory));
+        options.jvmOptions.forEach(option -> jvmOptions.add(option.replace("{node}", fullName)));
+
+        MemoryCgroup cgroup = Objects.requireNonNull(cgroups.get(member.name()));
+        List<String> command = new ArrayList<>(cgroup.commandPrefix());
+        command.addAll(ChildJvm.command(
+                jvmOptions, classPath(), DiskNodeMain.class, store, member.toArgument(), options.memory << 20, eager));
+        File log = directory.resolveSibling(fullName + ".log").toFile();
+        ChildJvm child = ChildJvm.start("the node that logs to " + log, command, Redirect.appendTo(log));
+        cgroup.watch(child.process());
+        return child;
+    }
+
+    private String classPath() {
+        List<String> entries = new ArrayList<>(options.classPath);
+        if (store == Store.DISK) {
+            entries.add(diskLibraries() + File.separator + "*");
+        }
+        entries.add(ChildJvm.CLASS_PATH);
+        return String.join(File.pathSeparator, entries);
     }
 
     /** Returns the directory with a logger and Elastickv's release of RocksDB, which must hide RheaKV's release. */
-    private static Path diskLibraries() throws IOException {
+    private static Path diskLibraries() {
         String location = DiskCluster.class
                 .getProtectionDomain()
                 .getCodeSource()
@@ -192,96 +201,57 @@ final class DiskCluster implements AutoCloseable {
                 .toString();
         Path jars = Path.of(URI.create(location)).resolveSibling("disk-nodes");
         if (!Files.exists(jars)) {
-            throw new IOException(jars + " is missing; build with mvn package -Ppeers");
+            throw new IllegalStateException(jars + " is missing; build with mvn package -Ppeers");
         }
         return jars;
     }
 
-    private Path log(String member) {
-        return directory.resolveSibling(name + "-" + member + ".log");
-    }
-
     /** Sends a request to one node and returns the answer. */
-    String ask(String member, String request) throws IOException {
-        send(member, request);
-        return receive(member);
+    String ask(String member, String request) {
+        return running.node(member).ask(request);
     }
 
-    List<String> askAll(String request) throws IOException {
+    List<String> askAll(String request) {
         return askAll(position -> request);
     }
 
     /** Executes a request on all nodes concurrently. The request may depend on the position in {@link #members}. */
-    List<String> askAll(IntFunction<String> request) throws IOException {
-        List<String> members = members();
-        for (int i = 0; i < members.size(); i++) {
-            send(members.get(i), request.apply(i));
+    List<String> askAll(IntFunction<String> request) {
+        List<ChildJvm> nodes = running.nodes();
+        for (int i = 0; i < nodes.size(); i++) {
+            nodes.get(i).send(request.apply(i));
         }
-        List<String> answers = new ArrayList<>();
-        for (String member : members) {
-            answers.add(receive(member));
-        }
-        return answers;
-    }
-
-    private void send(String member, String request) throws IOException {
-        try {
-            process(member).outputWriter().append(request).append('\n').flush();
-        } catch (IOException e) {
-            throw new IOException(ended(member), e);
-        }
-    }
-
-    private String receive(String member) throws IOException {
-        BufferedReader output = process(member).inputReader();
-        for (String line = output.readLine(); line != null; line = output.readLine()) {
-            if (line.startsWith(DiskNodeMain.ANSWER)) {
-                return line.substring(DiskNodeMain.ANSWER.length());
-            }
-            Files.writeString(log(member), line + "\n", StandardOpenOption.APPEND);
-        }
-        throw new IOException(ended(member));
-    }
-
-    private String ended(String member) {
-        return "node " + member + " exited with code "
-                + process(member).onExit().join().exitValue() + "; see " + log(member);
-    }
-
-    private Process process(String member) {
-        return Objects.requireNonNull(running.get(member), member);
+        return nodes.stream().map(ChildJvm::receive).toList();
     }
 
     /** Kills a node, deletes its data and starts an empty node with another name. */
     void replace(String victim) throws IOException {
-        int port = BenchmarkCluster.freePorts().get(0);
-        process(victim).destroyForcibly().onExit().join();
-        running.remove(victim);
+        int port = LocalCluster.freePort();
+        running.stop(victim);
         state.remove(MEMBER + victim);
-        String survivors = members().stream()
-                .map(member -> "127.0.0.1:" + member.substring(1))
-                .collect(Collectors.joining(","));
+        String survivors = String.join(",", running.addresses());
         save(MEMBER + "n" + port, port + " join " + survivors);
-        BenchmarkMain.remove(directory.resolve(victim));
+        TemporaryDirectory.delete(directory.resolve(victim));
         launch("n" + port);
     }
 
     /** Kills all nodes with SIGKILL. */
     void kill() {
-        running.values().forEach(Process::destroyForcibly);
-        running.values().forEach(process -> process.onExit().join());
-        running.clear();
+        // No node may have time to react to the death of another node.
+        running.nodes().forEach(node -> node.process().destroyForcibly());
+        running.close();
     }
 
     /** Ends the processes, prints their memory usage and removes the cgroups. The data stays. */
     @Override
     public synchronized void close() {
         // SIGTERM lets a profiler write its results.
-        running.values().forEach(Process::destroy);
-        running.values()
-                .forEach(process -> process.onExit()
-                        .completeOnTimeout(process, 10, TimeUnit.SECONDS)
-                        .join());
+        List<Process> processes =
+                running.nodes().stream().map(ChildJvm::process).toList();
+        processes.forEach(Process::destroy);
+        processes.forEach(process -> process.onExit()
+                .completeOnTimeout(process, 10, TimeUnit.SECONDS)
+                .join());
         kill();
         cgroups.forEach((member, cgroup) -> {
             try {

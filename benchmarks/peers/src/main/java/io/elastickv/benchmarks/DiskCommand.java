@@ -2,6 +2,7 @@ package io.elastickv.benchmarks;
 
 import io.elastickv.benchmarks.DiskCluster.Store;
 import io.elastickv.benchmarks.measure.Samples;
+import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -95,7 +96,7 @@ final class DiskCommand implements Callable<Integer> {
                 run(step);
                 print("%s: %d failed calls", step, failed - failedBefore);
             }
-        } catch (IOException e) {
+        } catch (IOException | IllegalStateException e) {
             System.err.println("the benchmark failed: " + e);
             return 1;
         }
@@ -248,7 +249,7 @@ final class DiskCommand implements Callable<Integer> {
                 compare("Zipfian puts", puts, Store.RHEAKV, rates(rhea, 100, "zipf", warmup, rounds));
                 compare("Zipfian gets", gets, Store.RHEAKV, rates(rhea, 0, "zipf", warmup, rounds));
             } finally {
-                BenchmarkMain.remove(nodes.directory.resolve("rheakv"));
+                TemporaryDirectory.delete(nodes.directory.resolve("rheakv"));
             }
         }
     }
@@ -351,7 +352,7 @@ final class DiskCommand implements Callable<Integer> {
     }
 
     private DiskCluster empty(Store store, String name) throws IOException {
-        BenchmarkMain.remove(Files.createDirectories(nodes.directory.resolve(name)));
+        TemporaryDirectory.delete(nodes.directory.resolve(name));
         return new DiskCluster(nodes, store, name);
     }
 

@@ -9,12 +9,7 @@ import io.elastickv.benchmarks.measure.Workload;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.LoadSpreading;
 import io.elastickv.embedded.StorageEngine;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
+import io.elastickv.samples.LocalCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -29,14 +24,8 @@ import org.HdrHistogram.Histogram;
 import org.apache.commons.rng.sampling.distribution.DiscreteSampler;
 import org.apache.commons.rng.sampling.distribution.RejectionInversionZipfSampler;
 
-/**
- * An application that embeds one node and generates load on behalf of {@link DiskCluster}. Each line of standard input
- * is a request, which gets one line of standard output as its answer. The process exits at the end of the input.
- */
+/** An application that embeds one node and generates load on behalf of {@link DiskCluster}. */
 final class DiskNodeMain {
-
-    /** The prefix that distinguishes answers from the output of the JVM and its agents. */
-    static final String ANSWER = "answer ";
 
     private static final int VALUE_BYTES = 1_000;
     private static final int BATCH_KEYS = 50;
@@ -49,43 +38,24 @@ final class DiskNodeMain {
     }
 
     /**
-     * Runs the node. The arguments are the store, the data directory, the port, {@code seeds} or {@code join} followed
-     * by the addresses, the memory limit in bytes, and whether the cluster reacts eagerly to uneven load and dead
-     * nodes.
+     * Runs the node. The arguments are the store, the member, the memory limit in bytes, and whether the cluster reacts
+     * eagerly to uneven load and dead nodes.
      */
-    public static void main(String[] args) throws IOException, InterruptedException {
-        // Halt on failure, because the stores have threads that would keep the JVM alive.
-        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> {
-            failure.printStackTrace();
-            Runtime.getRuntime().halt(1);
-        });
-        PrintStream answers = System.out;
-        System.setOut(System.err);
-        DiskNodeMain main = new DiskNodeMain(start(args));
-        BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        for (String line = requests.readLine(); line != null; line = requests.readLine()) {
-            answers.println(ANSWER + main.execute(line.split(" ")));
-        }
-        System.exit(0);
+    public static void main(String[] args) {
+        ChildJvm.serve(() -> new DiskNodeMain(start(args))::execute);
     }
 
     private static EmbeddedStore start(String[] args) {
-        Path directory = Path.of(args[1]);
-        int port = Integer.parseInt(args[2]);
+        LocalCluster.Member member = LocalCluster.Member.parse(args[1]);
         if (DiskCluster.Store.valueOf(args[0]) == DiskCluster.Store.RHEAKV) {
-            return new EmbeddedRheaKv(port, args[4], directory, Long.parseLong(args[5]));
+            return new EmbeddedRheaKv(member, Long.parseLong(args[2]));
         }
-        Elastickv builder = Elastickv.builder()
-                .name(String.valueOf(directory.getFileName()))
-                .address("127.0.0.1", port)
-                .dataDirectory(directory)
-                .storage(StorageEngine.valueOf(args[0]))
-                .closeOnShutdown(false);
-        if (Boolean.parseBoolean(args[6])) {
+        Elastickv builder =
+                member.builder().storage(StorageEngine.valueOf(args[0])).closeOnShutdown(false);
+        if (Boolean.parseBoolean(args[3])) {
             builder.spreadLoad(LoadSpreading.WHEN_UNEVEN).replaceDeadNodesAfter(Duration.ofSeconds(10));
         }
-        String[] addresses = args[4].split(",");
-        return new EmbeddedElastickv(args[3].equals("join") ? builder.join(addresses) : builder.seeds(addresses));
+        return new EmbeddedElastickv(builder);
     }
 
     private Object execute(String[] request) throws InterruptedException {

@@ -5,7 +5,6 @@ import io.elastickv.api.Bytes;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.jgroupsraft.JGroupsRaft;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,19 +15,18 @@ final class ElastickvContender implements Contender {
 
     private final List<AsyncKeyValueStore> stores;
 
-    static ElastickvContender builtIn(Path directory) throws IOException {
+    static ElastickvContender builtIn(Path directory) {
         return new ElastickvContender(directory, UnaryOperator.identity());
     }
 
-    static ElastickvContender onJGroupsRaft(Path directory) throws IOException {
-        JGroupsRaft engine =
-                JGroupsRaft.members(BenchmarkCluster.nameOf(0), BenchmarkCluster.nameOf(1), BenchmarkCluster.nameOf(2));
+    static ElastickvContender onJGroupsRaft(Path directory) {
+        JGroupsRaft engine = JGroupsRaft.members("n1", "n2", "n3");
         return new ElastickvContender(directory, builder -> builder.replication(engine));
     }
 
-    private ElastickvContender(Path directory, UnaryOperator<Elastickv> engine) throws IOException {
+    private ElastickvContender(Path directory, UnaryOperator<Elastickv> engine) {
         BenchmarkCluster.Settings defaults = new BenchmarkCluster.Settings(8, StorageEngine.OFF_HEAP);
-        stores = BenchmarkCluster.start(defaults, directory, engine).stores();
+        stores = new BenchmarkCluster(defaults.with(engine), directory).stores();
     }
 
     @Override

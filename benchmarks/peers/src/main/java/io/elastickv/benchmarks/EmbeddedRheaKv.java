@@ -12,6 +12,7 @@ import com.alipay.sofa.jraft.storage.impl.RocksDBLogStorage;
 import com.alipay.sofa.jraft.util.StorageOptionsFactory;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.samples.LocalCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +26,8 @@ final class EmbeddedRheaKv implements EmbeddedStore {
 
     private final DefaultRheaKVStore store;
 
-    EmbeddedRheaKv(int port, String servers, Path directory, long memoryBytes) {
+    EmbeddedRheaKv(LocalCluster.Member member, long memoryBytes) {
+        Path directory = member.directory();
         // RheaKV's pools of replication buffers would grow until the heap is exhausted.
         System.setProperty("jraft.max_collector_size_per_thread", "0");
         RocksDB.loadLibrary();
@@ -49,14 +51,14 @@ final class EmbeddedRheaKv implements EmbeddedStore {
         rocks.setSync(false);
         rocks.setDisableWAL(true);
         rocks.setOpenStatisticsCollector(false);
-        StoreEngineOptions engine = RheaKvContender.engine(port, directory.resolve("raft"));
+        StoreEngineOptions engine = RheaKvContender.engine(member.port(), directory.resolve("raft"));
         engine.setStorageType(StorageType.RocksDB);
         engine.setRocksDBOptions(rocks);
         // A snapshot of all data would distort whichever measurement it coincides with.
         engine.getCommonNodeOptions().setSnapshotIntervalSecs(0);
         // The default of 256 messages of 512 KiB for each slow follower does not fit into the heap.
         engine.getCommonNodeOptions().getRaftOptions().setMaxReplicatorInflightMsgs(32);
-        store = RheaKvContender.start(servers, engine);
+        store = RheaKvContender.start(String.join(",", member.contacts()), engine);
     }
 
     /** {@inheritDoc} Also waits until the log is applied, because a backlog of batches could exhaust the heap. */

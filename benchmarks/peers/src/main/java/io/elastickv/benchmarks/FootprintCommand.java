@@ -3,9 +3,11 @@ package io.elastickv.benchmarks;
 import io.elastickv.benchmarks.measure.MarkdownTable;
 import io.elastickv.benchmarks.measure.ProcessUsage;
 import io.elastickv.benchmarks.measure.Samples;
+import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,6 +49,9 @@ final class FootprintCommand implements Callable<Integer> {
     @Mixin
     private ReleaseOption release = new ReleaseOption();
 
+    @Mixin
+    private Workspace workspace = new Workspace();
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (rounds < 1 || !Files.exists(Path.of("/proc/self/status"))) {
@@ -61,16 +66,13 @@ final class FootprintCommand implements Callable<Integer> {
                 subjects.add(new Subject("Earlier release, " + storage, storage, true));
             }
         }
-        Path archives = Files.createTempDirectory("elastickv-archives-");
-        try {
+        try (TemporaryDirectory archives = workspace.create()) {
             for (String store : List.of(FootprintMain.HAZELCAST, "HEAP", "OFF_HEAP")) {
-                subjects.add(withClassArchive(store, archives));
+                subjects.add(withClassArchive(store, archives.path()));
             }
             for (int round = 0; round < rounds; round++) {
                 measure(subjects);
             }
-        } finally {
-            BenchmarkMain.remove(archives);
         }
         MarkdownTable table = new MarkdownTable(
                 new PrintWriter(System.out, true, StandardCharsets.UTF_8),
@@ -83,17 +85,14 @@ final class FootprintCommand implements Callable<Integer> {
 
     /** Starts the nodes one after another, and lets them idle side by side. */
     private void measure(List<Subject> subjects) throws IOException, InterruptedException {
-        Path directory = Files.createTempDirectory("elastickv-footprint-");
+        TemporaryDirectory directory = workspace.create();
         List<Process> processes = new ArrayList<>();
         long[] nanos = new long[subjects.size()];
         long[] cpuNanos = new long[subjects.size()];
         try {
             for (int i = 0; i < nanos.length; i++) {
-                Process process = start(subjects.get(i), directory.resolve("node" + i));
+                Process process = start(subjects.get(i), directory.path().resolve("node" + i));
                 processes.add(process);
-                if (process.inputReader().lines().noneMatch(FootprintMain.WRITTEN::equals)) {
-                    throw new IllegalStateException(subjects.get(i).title + " did not start; see its output above");
-                }
                 subjects.get(i).startSeconds.add(cpuNanos(process) / 1e9);
                 nanos[i] = System.nanoTime();
             }
@@ -112,7 +111,7 @@ final class FootprintCommand implements Callable<Integer> {
             }
         } finally {
             processes.forEach(process -> process.destroyForcibly().onExit().join());
-            BenchmarkMain.remove(directory);
+            directory.close();
         }
     }
 
@@ -130,18 +129,14 @@ final class FootprintCommand implements Callable<Integer> {
         return new Subject(title + ", class archive", store, false, "-Xshare:on", "-XX:SharedArchiveFile=" + archive);
     }
 
-    private Process start(Subject subject, Path directory) throws IOException {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "--add-opens=java.base/java.lang=ALL-UNNAMED",
-                "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED",
-                "-cp",
-                release.classPath(subject.ofRelease)));
-        command.addAll(subject.jvmOptions);
-        command.addAll(List.of(FootprintMain.class.getName(), subject.store, directory.toString()));
-        return new ProcessBuilder(command)
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
+    /** Starts a node, and waits until its first put has returned. */
+    private Process start(Subject subject, Path directory) {
+        String classPath = release.classPath(subject.ofRelease);
+        List<String> command =
+                ChildJvm.command(subject.jvmOptions, classPath, FootprintMain.class, subject.store, directory);
+        ChildJvm child = ChildJvm.start(subject.title, command, Redirect.INHERIT);
+        child.ask("written");
+        return child.process();
     }
 
     private static long cpuNanos(Process process) {

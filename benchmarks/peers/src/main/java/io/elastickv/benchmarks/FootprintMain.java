@@ -3,22 +3,28 @@ package io.elastickv.benchmarks;
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.StorageEngine;
-import java.io.IOException;
+import io.elastickv.samples.LocalCluster;
 import java.nio.file.Path;
 
 /** Starts one node for {@link FootprintCommand}, writes one key, and then idles until the standard input ends. */
 final class FootprintMain {
 
     static final String HAZELCAST = "HAZELCAST";
-    static final String WRITTEN = "the first put has returned";
 
     private FootprintMain() {}
 
     /** The arguments are {@link #HAZELCAST} or a {@link StorageEngine}, and the data directory. */
-    public static void main(String[] args) throws IOException {
+    public static void main(String[] args) {
+        ChildJvm.serve(() -> {
+            startAndWrite(args);
+            return request -> "written";
+        });
+    }
+
+    private static void startAndWrite(String[] args) {
         byte[] key = {1};
         if (args[0].equals(HAZELCAST)) {
-            new HazelcastContender(BenchmarkCluster.freePorts().subList(0, 1)).putAndWait(0, key, key);
+            new HazelcastContender(LocalCluster.freePorts(1)).putAndWait(0, key, key);
         } else {
             Elastickv.builder()
                     .name("n1")
@@ -29,8 +35,5 @@ final class FootprintMain {
                     .store()
                     .put(Bytes.copyOf(key), Bytes.copyOf(key));
         }
-        System.out.println(WRITTEN);
-        System.in.readAllBytes();
-        Runtime.getRuntime().halt(0);
     }
 }

@@ -6,6 +6,7 @@ import com.hazelcast.config.NetworkConfig;
 import com.hazelcast.core.Hazelcast;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.map.IMap;
+import io.elastickv.samples.LocalCluster;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -41,10 +42,7 @@ final class HazelcastContender implements Contender {
         network.getInterfaces().setEnabled(true).addInterface("127.0.0.1");
         network.getJoin().getAutoDetectionConfig().setEnabled(false);
         network.getJoin().getMulticastConfig().setEnabled(false);
-        network.getJoin()
-                .getTcpIpConfig()
-                .setEnabled(true)
-                .setMembers(ports.stream().map(each -> "127.0.0.1:" + each).toList());
+        network.getJoin().getTcpIpConfig().setEnabled(true).setMembers(LocalCluster.addresses(ports));
         return config;
     }
 

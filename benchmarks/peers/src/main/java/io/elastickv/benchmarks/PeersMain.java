@@ -1,7 +1,9 @@
 package io.elastickv.benchmarks;
 
 import io.elastickv.benchmarks.measure.Samples;
+import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -47,8 +49,6 @@ public final class PeersMain implements Callable<Integer> {
             // each asynchronous callback.
             "-Djava.util.concurrent.ForkJoinPool.common.parallelism="
                     + Math.max(2, Runtime.getRuntime().availableProcessors() - 1),
-            "--add-opens=java.base/java.lang=ALL-UNNAMED",
-            "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED",
             "--add-opens=java.base/java.util=ALL-UNNAMED",
             "--add-opens=java.base/java.nio=ALL-UNNAMED",
             "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
@@ -79,8 +79,8 @@ public final class PeersMain implements Callable<Integer> {
     @Option(names = "--seconds", description = "How long each measurement lasts.")
     private int seconds = 5;
 
-    @Option(names = "--data", description = "The parent of the stores' data directories.")
-    private Path data = Path.of(System.getProperty("java.io.tmpdir"));
+    @Mixin
+    private Workspace workspace = new Workspace();
 
     private final Map<String, Map<Store, Figures>> byLoad = new LinkedHashMap<>();
 
@@ -107,7 +107,9 @@ public final class PeersMain implements Callable<Integer> {
         for (int round = 1; round <= rounds; round++) {
             for (Store store : stores) {
                 System.err.println("round " + round + ": " + store);
-                measure(store);
+                try (TemporaryDirectory directory = workspace.create()) {
+                    measure(store, directory.path());
+                }
             }
         }
         System.out.println(
@@ -133,33 +135,21 @@ public final class PeersMain implements Callable<Integer> {
         return 0;
     }
 
-    private void measure(Store store) throws IOException, InterruptedException {
-        Path directory = Files.createTempDirectory(Files.createDirectories(data), "elastickv-peers-");
-        try {
-            List<String> command = new ArrayList<>();
-            command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-            command.addAll(List.of("-Xms1g", "-Xmx1g", "-XX:+AlwaysPreTouch", "-XX:+UseG1GC"));
-            command.addAll(JVM_OPTIONS);
-            command.add("-Duser.home=" + directory); // RheaKV writes logs to the home directory.
-            command.addAll(List.of("-cp", release.classPath(store == Store.RELEASE), ContenderMain.class.getName()));
-            command.addAll(List.of(store.name(), directory.toString(), "" + warmup, "" + seconds));
-            Path output = directory.resolve("output");
-            Process process = new ProcessBuilder(command)
-                    .redirectErrorStream(true)
-                    .redirectOutput(output.toFile())
-                    .start();
-            if (process.waitFor() != 0) {
-                throw new IllegalStateException(store + " failed:\n" + Files.readString(output));
-            }
-            for (String line : Files.readAllLines(directory.resolve(ContenderMain.RESULTS))) {
+    private void measure(Store store, Path directory) {
+        List<String> options = new ArrayList<>(JVM_OPTIONS);
+        options.addAll(List.of("-Xms1g", "-Xmx1g", "-XX:+AlwaysPreTouch", "-XX:+UseG1GC"));
+        options.add("-Duser.home=" + directory); // RheaKV writes logs to the home directory.
+        String classPath = release.classPath(store == Store.RELEASE);
+        List<String> command =
+                ChildJvm.command(options, classPath, ContenderMain.class, store, directory, warmup, seconds);
+        try (ChildJvm child = ChildJvm.start(store.title, command, Redirect.INHERIT)) {
+            for (String line : child.ask("measure").split(";")) {
                 String[] fields = line.split("\t");
                 Figures figures = byLoad.computeIfAbsent(fields[0], load -> new LinkedHashMap<>())
                         .computeIfAbsent(store, unseen -> new Figures(new Samples(), new Samples()));
                 figures.perSecond().add(Double.parseDouble(fields[1]));
                 figures.cpuMicros().add(Double.parseDouble(fields[2]));
             }
-        } finally {
-            BenchmarkMain.remove(directory);
         }
     }
 }

@@ -9,11 +9,11 @@ import com.alipay.sofa.jraft.rhea.options.StoreEngineOptions;
 import com.alipay.sofa.jraft.rhea.storage.StorageType;
 import com.alipay.sofa.jraft.rhea.util.Constants;
 import com.alipay.sofa.jraft.util.Endpoint;
+import io.elastickv.samples.LocalCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 
 /**
  * Runs RheaKV with the same guarantees as Elastickv: a synced log and ReadIndex reads. The other settings are those
@@ -24,10 +24,8 @@ final class RheaKvContender implements Contender {
     private final List<DefaultRheaKVStore> stores = new ArrayList<>();
 
     RheaKvContender(List<Integer> ports, Path directory) {
-        for (int port : ports) {
-            String servers = ports.stream().map(each -> "127.0.0.1:" + each).collect(Collectors.joining(","));
-            stores.add(start(servers, engine(port, directory.resolve("node" + port))));
-        }
+        String servers = String.join(",", LocalCluster.addresses(ports));
+        ports.forEach(port -> stores.add(start(servers, engine(port, directory.resolve("node" + port)))));
         // Wait until a leader has been elected.
         stores.forEach(store -> store.getPlacementDriverClient().getLeader(Constants.DEFAULT_REGION_ID, true, 60_000));
     }

@@ -1,8 +1,9 @@
 package io.elastickv.benchmarks.elastic;
 
-import io.elastickv.benchmarks.BenchmarkMain;
+import io.elastickv.benchmarks.Workspace;
 import io.elastickv.benchmarks.measure.ProcessUsage;
 import io.elastickv.embedded.LoadSpreading;
+import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -164,8 +166,8 @@ public final class ElasticCommand implements Callable<Integer> {
             description = "How often the quota is renewed. Default: ${DEFAULT-VALUE}")
     private int quotaMillis = 10;
 
-    @Option(names = "--data", paramLabel = "DIR", description = "The parent of the benchmark's data directory.")
-    private @Nullable Path data;
+    @Mixin
+    private Workspace workspace = new Workspace();
 
     private void validate() {
         requireAtLeast(0, "--warm", warm);
@@ -203,15 +205,13 @@ public final class ElasticCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         validate();
-        Path parent = data != null ? data : Path.of(System.getProperty("java.io.tmpdir"));
-        Path directory = Files.createTempDirectory(Files.createDirectories(parent), "elastickv-elastic-");
-        System.out.printf(
-                "JDK %s, %d processors, machine load %.2f at the start%n",
-                Runtime.version(), Runtime.getRuntime().availableProcessors(), ProcessUsage.machineLoad());
+        ProcessUsage.printMachine();
         Duration window = Duration.ofSeconds(seconds);
         Duration settling = settle != null ? Duration.ofSeconds(settle) : window.dividedBy(2);
         List<Timeline> timelines = new ArrayList<>();
-        try (CpuQuota quota = new CpuQuota(quotaPercent, quotaMillis)) {
+        try (TemporaryDirectory data = workspace.create();
+                CpuQuota quota = new CpuQuota(quotaPercent, quotaMillis)) {
+            Path directory = data.path();
             ElasticSetup setup =
                     new ElasticSetup(spreading, quota, load, Duration.ofSeconds(warm), window, timelines::add);
             long failed = switch (run) {
@@ -234,8 +234,6 @@ public final class ElasticCommand implements Callable<Integer> {
                 Files.writeString(plot, TimelinePlot.svg(timelines));
             }
             return failed == 0 ? 0 : 1;
-        } finally {
-            BenchmarkMain.remove(directory);
         }
     }
 }

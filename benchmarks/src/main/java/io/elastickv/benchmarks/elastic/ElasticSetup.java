@@ -5,7 +5,6 @@ import io.elastickv.benchmarks.measure.Workload;
 import io.elastickv.embedded.LoadSpreading;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
 import java.util.function.Consumer;
 
 /**
@@ -32,7 +31,7 @@ record ElasticSetup(
 
     /** Starts a cluster whose nodes are not limited by the quota yet. */
     ElasticProcesses start(Path directory, int nodes) {
-        return new ElasticProcesses(directory, nodes, Map.of("spreadLoad", spreading.name()), quota::add);
+        return new ElasticProcesses(directory, nodes, spreading, quota);
     }
 
     /** Starts half puts and half gets, spread evenly over all slots. */

@@ -5,12 +5,12 @@ import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.benchmarks.BenchmarkCluster;
 import io.elastickv.benchmarks.BenchmarkMain;
+import io.elastickv.benchmarks.Workspace;
 import io.elastickv.benchmarks.measure.ClosedLoop;
 import io.elastickv.benchmarks.measure.MarkdownTable;
 import io.elastickv.embedded.StorageEngine;
+import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongFunction;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -65,16 +66,19 @@ public final class OverloadCommand implements Callable<Integer> {
     @Option(names = "--seconds", description = "How long the calls of each load arrive.")
     private int seconds = 10;
 
+    @Mixin
+    private Workspace workspace = new Workspace();
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         BenchmarkMain.check(spec, "--quota", quota, 0, 10_000);
         BenchmarkMain.check(spec, "--warmup", warmup, 1, 3600);
         BenchmarkMain.check(spec, "--seconds", seconds, 1, 3600);
         loads.forEach(load -> BenchmarkMain.check(spec, "--loads", load, 1, 1000));
-        Path directory = Files.createTempDirectory("elastickv-benchmark-");
         BenchmarkCluster.Settings settings = new BenchmarkCluster.Settings(8, StorageEngine.HEAP);
-        try (CpuQuota limit = new CpuQuota(quota, 20);
-                BenchmarkCluster cluster = BenchmarkCluster.start(settings, directory)) {
+        try (TemporaryDirectory directory = workspace.create();
+                CpuQuota limit = new CpuQuota(quota, 20);
+                BenchmarkCluster cluster = new BenchmarkCluster(settings, directory.path())) {
             for (Kind kind : kinds) {
                 capacity(calls(kind, cluster), warmup);
             }
@@ -97,8 +101,6 @@ public final class OverloadCommand implements Callable<Integer> {
                 }
                 table.row(row);
             }
-        } finally {
-            BenchmarkMain.remove(directory);
         }
         return 0;
     }

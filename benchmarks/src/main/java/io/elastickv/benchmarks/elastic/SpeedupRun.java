@@ -1,9 +1,9 @@
 package io.elastickv.benchmarks.elastic;
 
 import io.elastickv.api.ClusterView;
-import io.elastickv.benchmarks.BenchmarkMain;
 import io.elastickv.benchmarks.measure.ClosedLoop;
 import io.elastickv.benchmarks.measure.Samples;
+import io.elastickv.samples.TemporaryDirectory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -76,7 +76,7 @@ record SpeedupRun(ElasticSetup setup, List<Integer> sizes, boolean proportional,
                     "  %s; %s%n", watch.layout(cluster.running()), new OperationSummary(watch.operations()).byKind());
             return new Result(phase.perSecond(), loop.stopAndCountFailed(), timeline);
         } finally {
-            BenchmarkMain.remove(directory);
+            TemporaryDirectory.delete(directory);
         }
     }
 }

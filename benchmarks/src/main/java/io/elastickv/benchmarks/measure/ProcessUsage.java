@@ -7,6 +7,7 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Locale;
 import javax.management.JMException;
 import javax.management.ObjectName;
 
@@ -28,9 +29,14 @@ public final class ProcessUsage {
         return Memory.status(Long.toString(pid), "VmRSS:");
     }
 
-    /** Returns the recent CPU utilization of the whole machine, from 0 to 1, or a negative value if it is unknown. */
-    public static double machineLoad() {
-        return SYSTEM.getCpuLoad();
+    /** Prints the JDK and the processors, with the machine's recent CPU utilization from 0 to 1. */
+    public static void printMachine() {
+        System.out.printf(
+                Locale.ROOT,
+                "JDK %s, %d processors, machine load %.2f at the start%n",
+                Runtime.version(),
+                Runtime.getRuntime().availableProcessors(),
+                SYSTEM.getCpuLoad());
     }
 
     /**

@@ -1,11 +1,10 @@
 package io.elastickv.benchmarks.service;
 
 import io.elastickv.benchmarks.BenchmarkCluster;
-import io.elastickv.benchmarks.BenchmarkMain;
 import io.elastickv.benchmarks.ComparisonRun;
 import io.elastickv.benchmarks.OtherBuild;
 import io.elastickv.benchmarks.measure.Turns;
-import java.io.IOException;
+import io.elastickv.samples.TemporaryDirectory;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -36,26 +35,22 @@ public record ContentionRun(
     }
 
     /** Runs the given parts, or all parts if the list is empty, and returns the number of failed operations. */
-    public long run(List<Part> parts, BenchmarkCluster.Settings settings, Path directory)
-            throws IOException, InterruptedException {
+    public long run(List<Part> parts, BenchmarkCluster.Settings settings, Path directory) throws InterruptedException {
         System.out.println("Each figure is the median of " + turns.rounds() + " rounds, followed by the range.");
         long failed = 0;
         for (Part part : parts.isEmpty() ? List.of(Part.values()) : parts) {
             Path data = directory.resolve(part.name());
             failed += part == Part.PLAIN ? plain(settings, data) : run(part, settings, data);
-            if (data.toFile().exists()) {
-                BenchmarkMain.remove(data);
-            }
+            TemporaryDirectory.delete(data);
         }
         System.out.println(failed + " calls or checks failed");
         return failed;
     }
 
-    private long run(Part part, BenchmarkCluster.Settings settings, Path data)
-            throws IOException, InterruptedException {
-        try (BenchmarkCluster cluster = BenchmarkCluster.start(settings, data.resolve("measured"));
+    private long run(Part part, BenchmarkCluster.Settings settings, Path data) throws InterruptedException {
+        try (BenchmarkCluster cluster = new BenchmarkCluster(settings, data.resolve("measured"));
                 BenchmarkCluster baseline = part == Part.CROSS_SLOT && other != null
-                        ? BenchmarkCluster.start(settings.with(other), data.resolve("baseline"))
+                        ? new BenchmarkCluster(settings.with(other), data.resolve("baseline"))
                         : null) {
             return switch (part) {
                 case TRANSFERS -> new TransferRun(turns, cluster).run();
@@ -71,7 +66,7 @@ public record ContentionRun(
         }
     }
 
-    private long plain(BenchmarkCluster.Settings settings, Path data) throws IOException, InterruptedException {
+    private long plain(BenchmarkCluster.Settings settings, Path data) throws InterruptedException {
         if (other == null) {
             System.out.println("Plain puts and gets are not measured, because they need --against");
             return 0;

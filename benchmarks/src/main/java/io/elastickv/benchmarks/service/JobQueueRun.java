@@ -61,14 +61,13 @@ record JobQueueRun(Turns turns, BenchmarkCluster cluster, int valueBytes) {
                 .map(key -> Bytes.utf8(queue + key.toUtf8()))
                 .toArray(Bytes[]::new);
         Series function = calls("function that adds new jobs", queue);
-        Series puts =
-                series("plain puts", i -> cluster.nodeFor(i).asyncStore().put(keys[(int) (i % keys.length)], value));
+        Series puts = series("plain puts", i -> cluster.node(i).asyncStore().put(keys[(int) (i % keys.length)], value));
         String ring = "{queue}:ring:";
         List<Bytes> ringKeys = sharedKeys(ring);
         Bytes ringPrefix = Bytes.utf8(ring);
         Series overwriting = series(
                 "function that overwrites 1,000 jobs in turn",
-                i -> cluster.nodeFor(i).functions().transactAsync(OVERWRITING_FUNCTION, ringKeys, ringPrefix));
+                i -> cluster.node(i).functions().transactAsync(OVERWRITING_FUNCTION, ringKeys, ringPrefix));
         turns.withWarmupTimes(2).measure(List.of(overwriting, puts, function));
         overwriting.printRatioTo(puts);
         function.printRatioTo(puts);
@@ -90,7 +89,7 @@ record JobQueueRun(Turns turns, BenchmarkCluster cluster, int valueBytes) {
         Series declared = series("function, 7 keys declared", i -> {
             List<Bytes> keys = new ArrayList<>(sharedKeys("declared:"));
             keys.add(Bytes.utf8("declared:" + jobs.incrementAndGet()));
-            return cluster.nodeFor(i).functions().transactAsync(FUNCTION, keys, Bytes.empty());
+            return cluster.node(i).functions().transactAsync(FUNCTION, keys, Bytes.empty());
         });
         Series contended = transactions(other, CALLERS);
         Series alone = transactions(other, 1);
@@ -111,7 +110,7 @@ record JobQueueRun(Turns turns, BenchmarkCluster cluster, int valueBytes) {
                 "transact of " + (other == null ? "this" : "the other") + " build, " + threads
                         + (threads == 1 ? " thread" : " threads"),
                 () -> new ThreadLoad(
-                        threads, thread -> target.nodeFor(thread).store().transact(tx -> addJob(tx, keys, prefix))));
+                        threads, thread -> target.node(thread).store().transact(tx -> addJob(tx, keys, prefix))));
     }
 
     private void register() {
@@ -124,7 +123,7 @@ record JobQueueRun(Turns turns, BenchmarkCluster cluster, int valueBytes) {
     private Series calls(String name, String queue) {
         List<Bytes> keys = sharedKeys(queue);
         Bytes prefix = Bytes.utf8(queue);
-        return series(name, i -> cluster.nodeFor(i).functions().transactAsync(FUNCTION, keys, prefix));
+        return series(name, i -> cluster.node(i).functions().transactAsync(FUNCTION, keys, prefix));
     }
 
     private static Series series(String name, LongFunction<CompletableFuture<?>> call) {

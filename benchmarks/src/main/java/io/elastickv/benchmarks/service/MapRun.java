@@ -24,7 +24,7 @@ public record MapRun(Turns turns, BenchmarkCluster cluster, int keyCount, int va
         return turns.compare(
                 "map.put against store.put",
                 () -> load(i -> maps.get((int) (i % maps.size())).put(key("", keys, i), value)),
-                () -> load(i -> cluster.nodeFor(i).asyncStore().put(key("plain:", keys, i), value)));
+                () -> load(i -> cluster.node(i).asyncStore().put(key("plain:", keys, i), value)));
     }
 
     private static Bytes key(String prefix, Bytes[] keys, long index) {
@@ -44,7 +44,7 @@ public record MapRun(Turns turns, BenchmarkCluster cluster, int keyCount, int va
         return turns.compare(
                 "new keys into a full bounded map against store.put",
                 () -> load(i -> maps.get((int) (i % maps.size())).put(newKeys.incrementAndGet(), value)),
-                () -> load(i -> cluster.nodeFor(i).asyncStore().put(Workload.pick(keys, i), value)));
+                () -> load(i -> cluster.node(i).asyncStore().put(Workload.pick(keys, i), value)));
     }
 
     private ClosedLoop load(ClosedLoop.Operation operation) {

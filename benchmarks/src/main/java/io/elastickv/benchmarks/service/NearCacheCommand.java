@@ -4,22 +4,22 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.elastickv.api.NearCacheOptions;
 import io.elastickv.benchmarks.BenchmarkMain;
 import io.elastickv.benchmarks.SingleNode;
+import io.elastickv.benchmarks.Workspace;
 import io.elastickv.benchmarks.measure.MarkdownTable;
 import io.elastickv.benchmarks.measure.Samples;
 import io.elastickv.embedded.StorageEngine;
+import io.elastickv.samples.TemporaryDirectory;
 import io.elastickv.spring.cache.CacheSettings;
 import io.elastickv.spring.cache.ElastickvCacheManager;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import org.springframework.cache.caffeine.CaffeineCacheManager;
-import org.springframework.util.FileSystemUtils;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -68,6 +68,9 @@ public final class NearCacheCommand implements Callable<Integer> {
             description = "How long each measurement lasts. Default: ${DEFAULT-VALUE}")
     private int millis = 300;
 
+    @Mixin
+    private Workspace workspace = new Workspace();
+
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
         BenchmarkMain.check(spec, "--keys", keys, 1, 100_000);
@@ -84,8 +87,8 @@ public final class NearCacheCommand implements Callable<Integer> {
                 .maximumSize(options.maxEntries())
                 .expireAfterWrite(options.maxStaleness())
                 .recordStats());
-        Path directory = Files.createTempDirectory("elastickv-near-cache");
-        try (SingleNode node = SingleNode.start(StorageEngine.HEAP, directory);
+        try (TemporaryDirectory directory = workspace.create();
+                SingleNode node = SingleNode.start(StorageEngine.HEAP, directory.path());
                 var near = new CacheHits(
                         new ElastickvCacheManager(
                                 node.node(), CacheSettings.defaults().withNearCache(options)),
@@ -93,8 +96,6 @@ public final class NearCacheCommand implements Callable<Integer> {
                 var plainCaffeine = new CacheHits(new CaffeineCacheManager(), keys);
                 var boundedCaffeine = new CacheHits(bounded, keys)) {
             print(List.of(near, plainCaffeine, boundedCaffeine));
-        } finally {
-            FileSystemUtils.deleteRecursively(directory);
         }
         return 0;
     }

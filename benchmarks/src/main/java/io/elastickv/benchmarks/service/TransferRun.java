@@ -56,7 +56,7 @@ record TransferRun(Turns turns, BenchmarkCluster cluster) {
 
     private Series transfers(String name, int threads, BiConsumer<ElastickvNode, List<Bytes>> call) {
         return new Series(
-                name, () -> new ThreadLoad(threads, thread -> call.accept(cluster.nodeFor(thread), randomPair())));
+                name, () -> new ThreadLoad(threads, thread -> call.accept(cluster.node(thread), randomPair())));
     }
 
     private static List<Bytes> randomPair() {

@@ -49,6 +49,6 @@ record WatchRun(Turns turns, BenchmarkCluster cluster, int keyCount, int valueBy
         return new Series(
                 name,
                 () -> new ClosedLoop(
-                        i -> cluster.nodeFor(i).asyncStore().put(Workload.pick(keys, i), value), outstanding));
+                        i -> cluster.node(i).asyncStore().put(Workload.pick(keys, i), value), outstanding));
     }
 }

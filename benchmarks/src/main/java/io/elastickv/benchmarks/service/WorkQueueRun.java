@@ -26,8 +26,7 @@ record WorkQueueRun(Turns turns, BenchmarkCluster cluster, int keyCount, int val
         System.out.println("A work queue, " + IN_FLIGHT + " operations in flight");
         Bytes value = Workload.value(0, valueBytes);
         Bytes[] keys = Workload.keys(keyCount);
-        Series puts =
-                series("plain puts", i -> cluster.nodeFor(i).asyncStore().put(keys[(int) (i % keys.length)], value));
+        Series puts = series("plain puts", i -> cluster.node(i).asyncStore().put(keys[(int) (i % keys.length)], value));
         Series messages = series("enqueue, receive and acknowledge", i -> moveMessage(queue(i), value));
         turns.withWarmupTimes(2).measure(List.of(puts, messages));
         messages.printRatioTo(puts);
@@ -39,7 +38,7 @@ record WorkQueueRun(Turns turns, BenchmarkCluster cluster, int keyCount, int val
     }
 
     private DistributedQueue<Bytes> queue(long index) {
-        return cluster.nodeFor(index).queue("work", Codecs.bytes());
+        return cluster.node(index).queue("work", Codecs.bytes());
     }
 
     private static CompletableFuture<?> moveMessage(DistributedQueue<Bytes> queue, Bytes value) {

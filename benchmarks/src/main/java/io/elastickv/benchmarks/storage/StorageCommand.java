@@ -1,10 +1,12 @@
 package io.elastickv.benchmarks.storage;
 
 import io.elastickv.benchmarks.BenchmarkMain;
+import io.elastickv.benchmarks.ChildJvm;
+import io.elastickv.benchmarks.Workspace;
 import io.elastickv.benchmarks.measure.MarkdownTable;
 import io.elastickv.embedded.StorageEngine;
+import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -12,7 +14,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -76,11 +80,8 @@ public final class StorageCommand implements Callable<Integer> {
     @Option(names = "--no-warmup", description = "Skips the warm-up, which makes the figures unreliable.")
     private boolean noWarmUp;
 
-    @Option(
-            names = "--data",
-            paramLabel = "DIR",
-            description = "The parent of the data directories. Default: the JVM's directory for temporary files")
-    private Path data = Path.of(System.getProperty("java.io.tmpdir"));
+    @Mixin
+    private Workspace workspace = new Workspace();
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -96,7 +97,7 @@ public final class StorageCommand implements Callable<Integer> {
                 String title =
                         String.format(Locale.ROOT, "%s, %,d", engine == StorageEngine.HEAP ? "Heap" : "Off heap", size);
                 spec.commandLine().getErr().println("measuring: " + title + " entries");
-                figuresBySize.add(StorageRun.fork(engine, size, chosen, rounds, sampleMillis, !noWarmUp, data));
+                figuresBySize.add(measure(engine, size, chosen));
                 titles.add(title);
             }
             if (sizes.size() > 1) {
@@ -111,6 +112,16 @@ public final class StorageCommand implements Callable<Integer> {
             table.row(cells);
         }
         return 0;
+    }
+
+    /** Runs the measurement in a new JVM, and returns the figure of each row under the row's name. */
+    private Map<String, Double> measure(StorageEngine engine, int entries, Set<StorageRow> chosen) throws IOException {
+        long heapMegabytes = engine == StorageEngine.HEAP ? 256 + entries / 1_500L : 128;
+        String names = chosen.stream().map(StorageRow::name).collect(Collectors.joining(","));
+        try (TemporaryDirectory directory = workspace.create()) {
+            Object[] arguments = {engine, entries, names, rounds, sampleMillis, !noWarmUp, directory.path()};
+            return ChildJvm.measure(StorageRun.class, heapMegabytes, arguments);
+        }
     }
 
     /** Returns a row's figure for each size, followed by the ratio if there are several sizes. */

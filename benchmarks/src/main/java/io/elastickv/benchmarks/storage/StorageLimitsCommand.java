@@ -1,12 +1,14 @@
 package io.elastickv.benchmarks.storage;
 
 import io.elastickv.benchmarks.BenchmarkMain;
+import io.elastickv.benchmarks.Workspace;
 import io.elastickv.benchmarks.measure.MarkdownTable;
+import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -49,11 +51,8 @@ public final class StorageLimitsCommand implements Callable<Integer> {
                     + " ${DEFAULT-VALUE}")
     private int settleSeconds = 40;
 
-    @Option(
-            names = "--data",
-            paramLabel = "DIR",
-            description = "The parent of the data directories. Default: the JVM's directory for temporary files")
-    private Path data = Path.of(System.getProperty("java.io.tmpdir"));
+    @Mixin
+    private Workspace workspace = new Workspace();
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -61,8 +60,10 @@ public final class StorageLimitsCommand implements Callable<Integer> {
         BenchmarkMain.check(spec, "--settle", settleSeconds, 0, 3600);
         MarkdownTable table = new MarkdownTable(spec.commandLine().getOut(), 1, List.of("Measurement", "Result"));
         for (StorageLimitsRun.Scenario scenario : scenarios) {
-            StorageLimitsRun.fork(scenario, percent, settleSeconds, data)
-                    .forEach((title, figure) -> table.row(List.of(title, MarkdownTable.number(figure))));
+            try (TemporaryDirectory directory = workspace.create()) {
+                StorageLimitsRun.fork(scenario, percent, settleSeconds, directory.path())
+                        .forEach((title, figure) -> table.row(List.of(title, MarkdownTable.number(figure))));
+            }
         }
         return 0;
     }

@@ -15,7 +15,6 @@ import io.elastickv.benchmarks.measure.ClosedLoop;
 import io.elastickv.benchmarks.measure.ProcessUsage;
 import io.elastickv.benchmarks.measure.Workload;
 import io.elastickv.embedded.StorageEngine;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -47,19 +46,18 @@ public final class StorageLimitsRun {
     }
 
     /** Runs a scenario in a new JVM, and returns its figures under their descriptions. */
-    static Map<String, Double> fork(Scenario scenario, int percent, int settleSeconds, Path parent)
-            throws IOException, InterruptedException {
-        return ChildJvm.run(StorageLimitsRun.class, 128, parent, scenario, percent, settleSeconds);
+    static Map<String, Double> fork(Scenario scenario, int percent, int settleSeconds, Path directory) {
+        return ChildJvm.measure(StorageLimitsRun.class, 128, scenario, percent, settleSeconds, directory);
     }
 
     /** The entry point of the JVM that {@link #fork} starts. */
     public static void main(String[] args) {
         StorageLimitsRun run =
                 new StorageLimitsRun(Integer.parseInt(args[1]), Duration.ofSeconds(Long.parseLong(args[2])));
-        ChildJvm.serve(args, directory -> run.run(Scenario.valueOf(args[0]), directory.resolve("node")));
+        ChildJvm.serveFigures(() -> run.run(Scenario.valueOf(args[0]), Path.of(args[3], "node")));
     }
 
-    private Map<String, Double> run(Scenario scenario, Path directory) throws IOException, InterruptedException {
+    private Map<String, Double> run(Scenario scenario, Path directory) throws InterruptedException {
         try (SingleNode node = SingleNode.start(StorageEngine.OFF_HEAP, directory)) {
             switch (scenario) {
                 case LARGE_SLOT -> largeSlot(node);

@@ -70,23 +70,7 @@ final class StorageRun {
         this.window = window;
     }
 
-    /** Runs the measurement in a new JVM, and returns the figure of each row under the row's name. */
-    static Map<String, Double> fork(
-            StorageEngine engine,
-            int entries,
-            Set<StorageRow> rows,
-            int rounds,
-            int sampleMillis,
-            boolean warmUp,
-            Path parent)
-            throws IOException, InterruptedException {
-        long heapMegabytes = engine == StorageEngine.HEAP ? 256 + entries / 1_500L : 128;
-        String names = rows.stream().map(StorageRow::name).collect(Collectors.joining(","));
-        return ChildJvm.run(
-                StorageRun.class, heapMegabytes, parent, engine, entries, names, rounds, sampleMillis, warmUp);
-    }
-
-    /** The entry point of the JVM that {@link #fork} starts. */
+    /** The entry point of the JVM that {@link StorageCommand} starts. */
     public static void main(String[] args) {
         StorageEngine engine = StorageEngine.valueOf(args[0]);
         int entries = Integer.parseInt(args[1]);
@@ -94,7 +78,8 @@ final class StorageRun {
                 Arrays.stream(args[2].split(",")).map(StorageRow::valueOf).collect(Collectors.toSet());
         int rounds = Integer.parseInt(args[3]);
         Duration window = Duration.ofMillis(Long.parseLong(args[4]));
-        ChildJvm.serve(args, directory -> {
+        Path directory = Path.of(args[6]);
+        ChildJvm.serveFigures(() -> {
             if (Boolean.parseBoolean(args[5])) {
                 new StorageRun(engine, WARM_UP_ENTRIES, rows, 1, window).run(directory.resolve("warm-up"));
             }
