@@ -101,7 +101,9 @@ final class HotspotReport {
     String heatMap(String heading) {
         Map<Instant, String> notes = new TreeMap<>();
         marks.forEach(mark -> notes.put(mark.time(), mark.text()));
-        return NodeHeatMap.draw(heading, nodes, notes, operations);
+        Plot plot = new Plot(heading);
+        plot.heatMap(nodes, notes, operations);
+        return plot.toSvg();
     }
 
     private String json() {

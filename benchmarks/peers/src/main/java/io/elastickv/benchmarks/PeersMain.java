@@ -1,6 +1,7 @@
 package io.elastickv.benchmarks;
 
 import io.elastickv.benchmarks.measure.Samples;
+import io.elastickv.samples.Plot;
 import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -127,12 +128,23 @@ public final class PeersMain implements Callable<Integer> {
                     figures.cpuMicros().median()));
         });
         if (plot != null) {
-            PeersChart chart = new PeersChart();
-            byLoad.forEach((load, byStore) -> byStore.forEach((store, figures) ->
-                    chart.add(load, store, figures.perSecond().median())));
-            Files.writeString(plot, chart.toSvg());
+            Files.writeString(plot, chart());
         }
         return 0;
+    }
+
+    /** Returns an SVG image of the steady loads, without the earlier release. */
+    private String chart() {
+        Map<String, Map<String, Double>> charts = new LinkedHashMap<>();
+        byLoad.forEach((load, byStore) -> byStore.forEach((store, figures) -> {
+            if (!load.contains("after") && store != Store.RELEASE) {
+                charts.computeIfAbsent(load + " in flight, operations per second", unseen -> new LinkedHashMap<>())
+                        .put(store.title, figures.perSecond().median());
+            }
+        }));
+        Plot image = new Plot("Throughput of the stores");
+        image.bars(charts);
+        return image.toSvg();
     }
 
     private void measure(Store store, Path directory) {

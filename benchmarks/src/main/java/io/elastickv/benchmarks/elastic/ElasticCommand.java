@@ -3,12 +3,12 @@ package io.elastickv.benchmarks.elastic;
 import io.elastickv.benchmarks.Workspace;
 import io.elastickv.benchmarks.measure.ProcessUsage;
 import io.elastickv.embedded.LoadSpreading;
+import io.elastickv.samples.Plot;
 import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -208,12 +208,12 @@ public final class ElasticCommand implements Callable<Integer> {
         ProcessUsage.printMachine();
         Duration window = Duration.ofSeconds(seconds);
         Duration settling = settle != null ? Duration.ofSeconds(settle) : window.dividedBy(2);
-        List<Timeline> timelines = new ArrayList<>();
+        Plot charts = new Plot("Throughput over time, with the placement operations");
         try (TemporaryDirectory data = workspace.create();
                 CpuQuota quota = new CpuQuota(quotaPercent, quotaMillis)) {
             Path directory = data.path();
-            ElasticSetup setup =
-                    new ElasticSetup(spreading, quota, load, Duration.ofSeconds(warm), window, timelines::add);
+            ElasticSetup setup = new ElasticSetup(
+                    spreading, quota, load, Duration.ofSeconds(warm), window, timeline -> timeline.drawOn(charts));
             long failed = switch (run) {
                 case HOT_SHARD ->
                     new HotShardRun(setup, most, keysCount, Duration.ofSeconds(settle != null ? settle : 30))
@@ -231,7 +231,7 @@ public final class ElasticCommand implements Callable<Integer> {
                 case SPEEDUP -> new SpeedupRun(setup, sizes, proportional, settling, rounds).run(directory);
             };
             if (plot != null) {
-                Files.writeString(plot, TimelinePlot.svg(timelines));
+                Files.writeString(plot, charts.toSvg());
             }
             return failed == 0 ? 0 : 1;
         }

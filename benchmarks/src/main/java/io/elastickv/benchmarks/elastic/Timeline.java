@@ -1,9 +1,11 @@
 package io.elastickv.benchmarks.elastic;
 
 import io.elastickv.api.OperationInfo;
-import java.time.Duration;
+import io.elastickv.samples.Plot;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 
 /**
@@ -12,22 +14,22 @@ import java.util.OptionalInt;
  * @param samples the progress of the load, in ascending order of time, starting at time 0
  * @param marks the actions of the benchmark itself, such as starting a node
  */
-record Timeline(String title, Instant start, List<Sample> samples, List<OperationInfo> operations, List<Mark> marks) {
+record Timeline(
+        String title, Instant start, List<Sample> samples, List<OperationInfo> operations, Map<Instant, String> marks) {
 
     /** The total number of operations that the load had completed at a point in time. */
     record Sample(double seconds, long completed) {}
-
-    /** A labeled point in time. */
-    record Mark(double seconds, String label) {}
 
     /** Returns the length of the timeline. */
     double seconds() {
         return samples.get(samples.size() - 1).seconds();
     }
 
-    /** Converts an instant to seconds since the start. */
-    double secondsAt(Instant instant) {
-        return Duration.between(start, instant).toMillis() / 1e3;
+    /** Adds a chart of this timeline to a plot. */
+    void drawOn(Plot plot) {
+        double[] rates = new double[(int) seconds()];
+        Arrays.setAll(rates, second -> perSecond(second, second + 1));
+        plot.throughput(title, start, rates, marks, operations);
     }
 
     /** Returns the mean throughput in an interval, or NaN if the timeline does not cover the interval. */

@@ -27,7 +27,7 @@ final class TimelineRecorder {
     private final Instant start = Instant.now();
     private final long startNanos = System.nanoTime();
     private final List<Timeline.Sample> samples = new ArrayList<>();
-    private final List<Timeline.Mark> marks = new ArrayList<>();
+    private final Map<Instant, String> marks = new TreeMap<>();
     // The cluster forgets old operations and merged shards, so the recorder collects them with every sample.
     private final Map<Long, OperationInfo> operations = new TreeMap<>();
     private final Map<Integer, ShardInfo> shards = new HashMap<>();
@@ -42,16 +42,15 @@ final class TimelineRecorder {
 
     /** Marks the current time, and returns that time in seconds since the start. */
     synchronized double mark(String label) {
-        double now = seconds();
-        marks.add(new Timeline.Mark(now, label));
-        return now;
+        marks.put(Instant.now(), label);
+        return seconds();
     }
 
     /** Stops recording and returns the result. */
     synchronized Timeline finish(String title) {
         finished = true;
         sample(seconds());
-        return new Timeline(title, start, List.copyOf(samples), List.copyOf(operations.values()), List.copyOf(marks));
+        return new Timeline(title, start, List.copyOf(samples), List.copyOf(operations.values()), new TreeMap<>(marks));
     }
 
     /** Returns the IDs of the shards that owned some of the given slots when the recorder first saw them. */

@@ -7,9 +7,11 @@ import io.elastickv.api.OperationInfo;
 import io.elastickv.api.OperationInfo.Kind;
 import io.elastickv.api.OperationInfo.Outcome;
 import io.elastickv.benchmarks.elastic.Timeline.Sample;
+import io.elastickv.samples.Plot;
 import java.io.StringReader;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -34,7 +36,7 @@ class TimelineTest {
                     operation("overlapping", Kind.MOVE_REPLICA, 3, 2, 3),
                     operation("later", Kind.MOVE_REPLICA, 8, 6, 8),
                     operation("running", Kind.MOVE_REPLICA, 4, 9, -1)),
-            List.of(new Timeline.Mark(4, "automation on")));
+            Map.of(START.plusSeconds(4), "automation on"));
 
     private static OperationInfo operation(String what, Kind kind, int shard, int from, int to) {
         return new OperationInfo(
@@ -75,12 +77,9 @@ class TimelineTest {
     }
 
     @Test
-    void thePlotDrawsOperationsToScaleAndWithoutOverlap() throws XPathExpressionException {
-        assertThat(bar("long", "width")).isCloseTo(5 * bar("overlapping", "width"), within(0.5));
-        assertThat(bar("running", "width")).isEqualTo(bar("overlapping", "width"));
-        assertThat(bar("split", "width")).isPositive();
-        assertThat(bar("overlapping", "y")).isGreaterThan(bar("long", "y"));
-        assertThat(bar("later", "y")).isEqualTo(bar("long", "y"));
+    void thePlotDrawsTheThroughputToScaleAndMarksCompletedOperations() throws XPathExpressionException {
+        assertThat(select("//@points")).startsWith("165.0,161.0 ").endsWith(" 795.0,66.0");
+        assertThat(select("count(//*[@class='MOVE_REPLICA'])")).isEqualTo("3");
     }
 
     @Test
@@ -89,19 +88,10 @@ class TimelineTest {
         assertThat(select("//@points").strip().split(" ")).hasSize(10);
     }
 
-    @Test
-    void axesHaveRoundSteps() {
-        assertThat(TimelinePlot.tickStep(0, 6)).isEqualTo(1);
-        assertThat(TimelinePlot.tickStep(12_000, 6)).isEqualTo(2_000);
-        assertThat(TimelinePlot.tickStep(12_001, 6)).isEqualTo(5_000);
-    }
-
-    private static double bar(String what, String attribute) throws XPathExpressionException {
-        return Double.parseDouble(select("//*[local-name()='rect'][.='" + what + "']/@" + attribute));
-    }
-
     private static String select(String path) throws XPathExpressionException {
-        InputSource svg = new InputSource(new StringReader(TimelinePlot.svg(List.of(TIMELINE))));
+        Plot plot = new Plot("test");
+        TIMELINE.drawOn(plot);
+        InputSource svg = new InputSource(new StringReader(plot.toSvg()));
         return XPathFactory.newInstance().newXPath().evaluate(path, svg);
     }
 }

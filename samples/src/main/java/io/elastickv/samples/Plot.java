@@ -3,17 +3,24 @@ package io.elastickv.samples;
 import io.elastickv.api.OperationInfo;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.StringJoiner;
 import java.util.TreeSet;
 
 /**
- * Draws the measured load of each node over time as an SVG heat map. Rows below the heat map mark the completed splits,
- * leader transfers and replica moves. The picture has an opaque background, so it is readable on light and dark pages.
+ * Draws the charts of the demos and benchmarks as an SVG image, one below the other. The image has an opaque
+ * background, so it is readable on light and dark pages.
+ *
+ * <p>Below a chart over time, rows mark the ends of the completed splits, leader transfers and replica moves. Notes are
+ * drawn as labeled vertical lines. Operations and notes outside the chart's time span are left out, and so are notes in
+ * its first second.
  */
-final class NodeHeatMap {
+public final class Plot {
 
     private static final int WIDTH = 860;
     private static final int LEFT = 130;
@@ -23,6 +30,9 @@ final class NodeHeatMap {
     private static final int LANE_HEIGHT = 20;
     private static final int SWATCH_WIDTH = 56;
     private static final Duration MAX_INTERVAL = Duration.ofSeconds(3);
+    private static final int CURVE_HEIGHT = 190;
+    private static final int LONGEST_BAR = 220;
+    private static final String ACCENT = "#1f6feb";
     private static final String INK = "#1f2328";
 
     /**
@@ -43,46 +53,109 @@ final class NodeHeatMap {
             new Lane(OperationInfo.Kind.MOVE_REPLICA, "replica move", "m-5,-5 h10 v10 h-10 z"));
 
     private final StringBuilder svg = new StringBuilder();
-    private final Instant start;
-    private final Instant end;
+    private final String title;
 
-    private NodeHeatMap(Instant start, Instant end) {
-        this.start = start;
-        this.end = end;
+    /** The height of the charts so far, which is where the next chart begins. */
+    private int height;
+
+    // The time span of the chart that is being drawn.
+    private Instant start = Instant.EPOCH;
+    private Instant end = Instant.EPOCH;
+
+    public Plot(String title) {
+        this.title = title;
     }
 
     /**
-     * Returns the heat map as an SVG document. Each entry of {@code notes} is drawn as a labeled vertical line at the
-     * note's time. Notes and operations outside the picture's time span are left out. Notes from before the first load
-     * measurement are left out too.
+     * Adds a heat map of the load on each node.
      *
-     * @param title the heading of the picture
      * @param loads the load samples of each node, ordered by time. Each load is a multiple of the mean load. A sample
      *     normally fills the time since the previous sample. If the two samples are more than three seconds apart, the
      *     picture shows a gap instead.
-     * @param notes labels for vertical lines, by time
-     * @param operations the operations to mark, each at the time when it ended
      */
-    static String draw(
-            String title,
-            Map<String, Map<Instant, Double>> loads,
-            Map<Instant, String> notes,
-            List<OperationInfo> operations) {
+    void heatMap(Map<String, Map<Instant, Double>> loads, Map<Instant, String> notes, List<OperationInfo> operations) {
         NavigableSet<Instant> times = new TreeSet<>();
         loads.values().forEach(samples -> times.addAll(samples.keySet()));
         if (times.isEmpty()) {
             times.add(Instant.EPOCH);
         }
-        NodeHeatMap map = new NodeHeatMap(times.first().minusSeconds(1), times.last());
-        int lanesTop = TOP + loads.size() * NODE_HEIGHT + 6;
+        beginTimeChart(title, times.first().minusSeconds(1), times.last());
+        cells(loads);
+        endTimeChart(loads.size() * NODE_HEIGHT, notes, operations);
+        legend(height);
+        height += 46;
+    }
+
+    /** Adds a curve of the operations in each second since {@code from}. */
+    public void throughput(
+            String heading, Instant from, double[] rates, Map<Instant, String> notes, List<OperationInfo> operations) {
+        beginTimeChart(heading, from, from.plusSeconds(Math.max(1, rates.length)));
+        double highest = Arrays.stream(rates).reduce(1, Math::max);
+        int step = (int) Math.pow(10, Math.floor(Math.log10(highest)));
+        double limit = Math.ceil(highest / step) * step;
+        int bottom = height + TOP + CURVE_HEIGHT;
+        for (int rate = 0; rate <= limit; rate += step) {
+            gridLine(bottom - (int) (CURVE_HEIGHT * (rate / limit)), String.format(Locale.ROOT, "%,d ops/s", rate));
+        }
+        StringJoiner points = new StringJoiner(" ");
+        for (int second = 0; second < rates.length; second++) {
+            double x = x(from.plusSeconds(second).plusMillis(500));
+            points.add(number(x) + "," + number(bottom - CURVE_HEIGHT * rates[second] / limit));
+        }
+        add("<polyline fill='none' stroke='" + ACCENT + "' stroke-width='1.8' points='" + points + "'/>");
+        endTimeChart(CURVE_HEIGHT, notes, operations);
+    }
+
+    /**
+     * Adds bar charts in two columns, starting with the left column. Each chart has its own scale, and its first bar is
+     * highlighted.
+     *
+     * @param charts the labeled values of each chart, by the chart's heading
+     */
+    public void bars(Map<String, Map<String, Double>> charts) {
+        int[] bottoms = {height, height};
+        int index = 0;
+        for (Map.Entry<String, Map<String, Double>> chart : charts.entrySet()) {
+            int column = 2 * index++ / charts.size();
+            int left = 10 + column * WIDTH / 2;
+            int y = bottoms[column] + LANE_HEIGHT;
+            heading(left, y, chart.getKey());
+            double highest = Collections.max(chart.getValue().values());
+            String color = ACCENT;
+            for (Map.Entry<String, Double> bar : chart.getValue().entrySet()) {
+                y += LANE_HEIGHT;
+                double length = LONGEST_BAR * bar.getValue() / highest;
+                text(left, y, "start", bar.getKey());
+                box("bar", left + LEFT, y - 12, length, 15, color);
+                text(left + LEFT + length + 5, y, "start", String.format(Locale.ROOT, "%,.0f", bar.getValue()));
+                color = "#b0b8c1";
+            }
+            bottoms[column] = y + LANE_HEIGHT;
+        }
+        height = Math.max(bottoms[0], bottoms[1]);
+    }
+
+    /** Returns the SVG document. */
+    public String toSvg() {
+        return "<svg xmlns='http://www.w3.org/2000/svg' width='" + WIDTH + "' height='" + height + "' viewBox='0 0 "
+                + WIDTH + " " + height + "' font-family='sans-serif' font-size='13' fill='" + INK + "'>\n"
+                + "<title>" + escape(title) + "</title>\n"
+                + "<rect width='100%' height='100%' rx='8' fill='#ffffff'/>\n" + svg + "</svg>\n";
+    }
+
+    private void beginTimeChart(String heading, Instant from, Instant to) {
+        start = from;
+        end = to;
+        heading(LEFT, height + 28, heading);
+    }
+
+    private void endTimeChart(int chartHeight, Map<Instant, String> notes, List<OperationInfo> operations) {
+        int lanesTop = height + TOP + chartHeight + 6;
         int axis = lanesTop + LANES.size() * LANE_HEIGHT + 4;
-        map.frame(title, axis + 104);
-        map.cells(loads);
-        map.lanes(operations, lanesTop);
-        map.notes(notes, axis);
-        map.timeAxis(axis);
-        map.legend(axis + 58);
-        return map.svg.append("</svg>\n").toString();
+        lanes(operations, lanesTop);
+        notes(notes, axis);
+        timeAxis(axis);
+        height = axis + 58;
     }
 
     /** Returns the color for a load that is given as a multiple of the mean. */
@@ -94,16 +167,17 @@ final class NodeHeatMap {
         return COLORS.get(index);
     }
 
-    private void frame(String title, int height) {
-        add("<svg xmlns='http://www.w3.org/2000/svg' width='" + WIDTH + "' height='" + height + "' viewBox='0 0 "
-                + WIDTH + " " + height + "' font-family='sans-serif' font-size='13' fill='" + INK + "'>");
-        add("<title>" + escape(title) + "</title>");
-        add("<rect width='100%' height='100%' rx='8' fill='#ffffff'/>");
-        add("<text x='" + LEFT + "' y='28' font-size='16' font-weight='bold'>" + escape(title) + "</text>");
+    private void heading(int x, int y, String text) {
+        add("<text x='" + x + "' y='" + y + "' font-size='16' font-weight='bold'>" + escape(text) + "</text>");
+    }
+
+    private void gridLine(int y, String label) {
+        text(LEFT - 10, y + 4, "end", label);
+        add("<path d='M" + LEFT + "," + y + " h" + PLOT_WIDTH + "' stroke='#d0d7de'/>");
     }
 
     private void cells(Map<String, Map<Instant, Double>> loads) {
-        int y = TOP;
+        int y = height + TOP;
         for (Map.Entry<String, Map<Instant, Double>> node : loads.entrySet()) {
             text(LEFT - 10, y + NODE_HEIGHT / 2 + 3, "end", "node " + node.getKey());
             Instant previous = start;
@@ -121,8 +195,7 @@ final class NodeHeatMap {
     private void lanes(List<OperationInfo> operations, int top) {
         int y = top + LANE_HEIGHT / 2;
         for (Lane lane : LANES) {
-            text(LEFT - 10, y + 4, "end", lane.label());
-            add("<path d='M" + LEFT + "," + y + " h" + PLOT_WIDTH + "' stroke='#d0d7de'/>");
+            gridLine(y, lane.label());
             for (OperationInfo operation : operations) {
                 if (operation.kind() == lane.kind() && operation.outcome() == OperationInfo.Outcome.DONE) {
                     Instant ended = operation.ended().orElseThrow();
@@ -139,9 +212,9 @@ final class NodeHeatMap {
     private void notes(Map<Instant, String> notes, int bottom) {
         notes.forEach((time, note) -> {
             if (isShown(time) && time.isAfter(start.plusSeconds(1))) {
-                add("<path d='M" + number(x(time)) + "," + (TOP - 22) + " V" + bottom + "' stroke='" + INK
+                add("<path d='M" + number(x(time)) + "," + (height + TOP - 22) + " V" + bottom + "' stroke='" + INK
                         + "' stroke-dasharray='4 3'/>");
-                text(x(time) + 6, TOP - 9, "start", note);
+                text(x(time) + 6, height + TOP - 9, "start", note);
             }
         });
     }
