@@ -33,6 +33,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
@@ -40,6 +41,8 @@ import picocli.CommandLine.TypeConversionException;
 @Command(
         name = "elastickv-benchmarks",
         mixinStandardHelpOptions = true,
+        scope = ScopeType.INHERIT,
+        showDefaultValues = true,
         sortOptions = false,
         usageHelpAutoWidth = true,
         subcommands = {
@@ -64,57 +67,33 @@ public final class BenchmarkMain implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Option(
-            names = "--ops",
-            split = ",",
-            paramLabel = "put|get",
-            defaultValue = "put,get",
-            description = "The operations to measure. Default: ${DEFAULT-VALUE}")
-    private List<ThroughputRun.Kind> ops = List.of();
+    @Option(names = "--ops", split = ",", paramLabel = "put|get", description = "The operations to measure.")
+    private List<ThroughputRun.Kind> ops = List.of(ThroughputRun.Kind.values());
 
     @Option(
             names = "--outstanding",
             split = ",",
             paramLabel = "N",
-            defaultValue = "1,16,64,256",
-            description = "The numbers of in-flight operations to measure with. Default: ${DEFAULT-VALUE}")
-    private List<Integer> outstanding = List.of();
+            description = "The numbers of in-flight operations to measure with.")
+    private List<Integer> outstanding = List.of(1, 16, 64, 256);
 
     @Option(
             names = "--via",
             split = ",",
             paramLabel = "leader|random",
-            defaultValue = "leader,random",
-            description = "The node that receives each request: the leader of the key's shard, or a random node. "
-                    + "Default: ${DEFAULT-VALUE}")
-    private List<ThroughputRun.Via> via = List.of();
+            description = "The node that receives each request: the leader of the key's shard, or a random node.")
+    private List<ThroughputRun.Via> via = List.of(ThroughputRun.Via.values());
 
-    @Option(
-            names = "--seconds",
-            paramLabel = "S",
-            defaultValue = "5",
-            description = "How long each measurement lasts. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--seconds", paramLabel = "S", description = "How long each measurement lasts.")
     private int seconds = 5;
 
-    @Option(
-            names = "--warmup",
-            paramLabel = "S",
-            defaultValue = "3",
-            description = "The warm-up time before each measurement. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--warmup", paramLabel = "S", description = "The warm-up time before each measurement.")
     private int warmupSeconds = 3;
 
-    @Option(
-            names = "--keys",
-            paramLabel = "N",
-            defaultValue = "100000",
-            description = "The number of distinct keys. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--keys", paramLabel = "N", description = "The number of distinct keys.")
     private int keys = 100_000;
 
-    @Option(
-            names = "--value-bytes",
-            paramLabel = "N",
-            defaultValue = "100",
-            description = "The size of each value in bytes. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--value-bytes", paramLabel = "N", description = "The size of each value in bytes.")
     private int valueBytes = 100;
 
     @Option(names = "--idle", description = "Measures the CPU usage of an idle cluster --rounds times.")
@@ -150,32 +129,16 @@ public final class BenchmarkMain implements Callable<Integer> {
                     + "--rounds times.")
     private @Nullable Path against;
 
-    @Option(
-            names = "--load",
-            paramLabel = "N",
-            defaultValue = "64",
-            description = "The number of operations in flight in a comparison.")
+    @Option(names = "--load", paramLabel = "N", description = "The number of operations in flight in a comparison.")
     private int load = 64;
 
-    @Option(
-            names = "--rounds",
-            paramLabel = "N",
-            defaultValue = "5",
-            description = "The number of repetitions of --idle or a comparison.")
+    @Option(names = "--rounds", paramLabel = "N", description = "The number of repetitions of --idle or a comparison.")
     private int rounds = 5;
 
-    @Option(
-            names = "--storage",
-            paramLabel = "off-heap|heap",
-            defaultValue = "off-heap",
-            description = "Where values are kept. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--storage", paramLabel = "off-heap|heap", description = "Where values are kept.")
     private StorageEngine storage = StorageEngine.OFF_HEAP;
 
-    @Option(
-            names = "--shards",
-            paramLabel = "N",
-            defaultValue = "8",
-            description = "The number of shards. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--shards", paramLabel = "N", description = "The number of shards.")
     private int shards = 8;
 
     @Mixin

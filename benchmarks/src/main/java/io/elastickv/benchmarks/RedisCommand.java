@@ -19,9 +19,6 @@ import picocli.CommandLine.Spec;
 /** Compares the Redis adapter of a cluster of three nodes with a Redis server that syncs every write to disk. */
 @Command(
         name = "redis",
-        mixinStandardHelpOptions = true,
-        sortOptions = false,
-        usageHelpAutoWidth = true,
         description = "Compares the Redis adapter of three nodes with redis-server and 'appendfsync always', and "
                 + "compares writes to collections with SET. Needs redis-server and redis-benchmark on the PATH.")
 final class RedisCommand implements Callable<Integer> {
@@ -39,46 +36,26 @@ final class RedisCommand implements Callable<Integer> {
             names = "--pipelines",
             split = ",",
             paramLabel = "N",
-            defaultValue = "1,16",
-            description = "The numbers of SET or GET commands in a pipeline. Default: ${DEFAULT-VALUE}")
-    private List<Integer> pipelines = List.of();
+            description = "The numbers of SET or GET commands in a pipeline.")
+    private List<Integer> pipelines = List.of(1, 16);
 
-    @Option(
-            names = "--writes",
-            split = ",",
-            paramLabel = "COMMAND",
-            defaultValue = "HSET,LPUSH,SADD,ZADD",
-            description = "The commands on collections. Default: ${DEFAULT-VALUE}")
-    private List<RedisRun.Write> writes = List.of();
+    @Option(names = "--writes", split = ",", paramLabel = "COMMAND", description = "The commands on collections.")
+    private List<RedisRun.Write> writes = List.of(RedisRun.Write.values());
 
-    @Option(
-            names = "--sizes",
-            split = ",",
-            paramLabel = "N",
-            defaultValue = "100,1000000",
-            description = "The numbers of elements in a collection. Default: ${DEFAULT-VALUE}")
-    private List<Integer> sizes = List.of();
+    @Option(names = "--sizes", split = ",", paramLabel = "N", description = "The numbers of elements in a collection.")
+    private List<Integer> sizes = List.of(100, 1_000_000);
 
-    @Option(
-            names = "--millis",
-            paramLabel = "MS",
-            defaultValue = "1000",
-            description = "The approximate duration of each measurement. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--millis", paramLabel = "MS", description = "The approximate duration of each measurement.")
     private int millis = 1000;
 
-    @Option(
-            names = "--rounds",
-            paramLabel = "N",
-            defaultValue = "3",
-            description = "The number of measurements for each load. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--rounds", paramLabel = "N", description = "The number of measurements for each load.")
     private int rounds = 3;
 
     @Option(
             names = "--warmup-passes",
             paramLabel = "N",
-            defaultValue = "15",
             description = "The maximum number of unmeasured runs of each load. The warm-up ends earlier if the JIT "
-                    + "compiler is almost idle. Default: ${DEFAULT-VALUE}")
+                    + "compiler is almost idle.")
     private int warmupPasses = 15;
 
     @Mixin

@@ -23,9 +23,6 @@ import picocli.CommandLine.Spec;
 /** Measures how a multi-process cluster grows, shrinks and resolves hot spots. */
 @Command(
         name = "elastic",
-        mixinStandardHelpOptions = true,
-        sortOptions = false,
-        usageHelpAutoWidth = true,
         description = "Runs each node in a separate process, and measures how the cluster reacts to load and "
                 + "how its reactions affect requests.")
 public final class ElasticCommand implements Callable<Integer> {
@@ -49,49 +46,28 @@ public final class ElasticCommand implements Callable<Integer> {
                     + "compares clusters of different sizes.")
     private Run run = Run.HOT_SHARD;
 
-    @Option(
-            names = "--load",
-            paramLabel = "N",
-            defaultValue = "64",
-            description = "The number of operations in flight.")
+    @Option(names = "--load", paramLabel = "N", description = "The number of operations in flight.")
     private int load = 64;
 
-    @Option(
-            names = "--warm",
-            paramLabel = "S",
-            defaultValue = "0",
-            description = "The seconds of load before the quota applies.")
+    @Option(names = "--warm", paramLabel = "S", description = "The seconds of load before the quota applies.")
     private int warm;
 
     @Option(
             names = "--spread-load",
             paramLabel = "WHEN",
-            defaultValue = "when-saturated",
             description = "Sets when the cluster moves load between nodes. With 'when-saturated', load moves only"
                     + " if one node is saturated while another has spare capacity, which rarely happens unless"
                     + " --quota limits the nodes' CPU time. With 'when-uneven', load moves whenever it is"
                     + " uneven, so the cluster reacts even without a CPU limit.")
     private LoadSpreading spreading = LoadSpreading.WHEN_SATURATED;
 
-    @Option(
-            names = "--seconds",
-            paramLabel = "S",
-            defaultValue = "10",
-            description = "How long each phase is measured.")
+    @Option(names = "--seconds", paramLabel = "S", description = "How long each phase is measured.")
     private int seconds = 10;
 
-    @Option(
-            names = "--most",
-            paramLabel = "S",
-            defaultValue = "60",
-            description = "The maximum seconds to wait for the cluster to react.")
+    @Option(names = "--most", paramLabel = "S", description = "The maximum seconds to wait for the cluster to react.")
     private int most = 60;
 
-    @Option(
-            names = "--rounds",
-            paramLabel = "N",
-            defaultValue = "11",
-            description = "For speedup: the number of repetitions.")
+    @Option(names = "--rounds", paramLabel = "N", description = "For speedup: the number of repetitions.")
     private int rounds = 11;
 
     @Option(
@@ -118,20 +94,19 @@ public final class ElasticCommand implements Callable<Integer> {
     @Option(
             names = "--keys",
             paramLabel = "uniform|zipf|both",
-            defaultValue = "both",
-            description = "For hot-shard: the distribution of the keys. Default: ${DEFAULT-VALUE}")
+            description = "For hot-shard: the distribution of the keys.")
     private HotShardRun.Keys keys = HotShardRun.Keys.BOTH;
 
     @Option(
             names = "--keys-count",
             paramLabel = "N",
-            description = "For hot-shard: the number of keys in the hot shard. Default: ${DEFAULT-VALUE}")
+            description = "For hot-shard: the number of keys in the hot shard.")
     private int keysCount = ElasticSetup.KEYS;
 
     @Option(
             names = "--dwell",
             paramLabel = "S",
-            description = "For moving-hot-spot: the seconds after which the hot spot moves. Default: ${DEFAULT-VALUE}")
+            description = "For moving-hot-spot: the seconds after which the hot spot moves.")
     private int dwell = 30;
 
     @Option(
@@ -160,10 +135,7 @@ public final class ElasticCommand implements Callable<Integer> {
             description = "The percentage of one processor for each node after the warm-up. Needs Linux and root.")
     private int quotaPercent;
 
-    @Option(
-            names = "--quota-period",
-            paramLabel = "MS",
-            description = "How often the quota is renewed. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--quota-period", paramLabel = "MS", description = "How often the quota is renewed.")
     private int quotaMillis = 10;
 
     @Mixin

@@ -32,8 +32,6 @@ import picocli.CommandLine.Spec;
 /** Measures how many calls succeed while calls arrive faster than the cluster can serve them. */
 @Command(
         name = "overload",
-        mixinStandardHelpOptions = true,
-        showDefaultValues = true,
         description = "Starts asynchronous calls at multiples of the capacity of three nodes in this process, and"
                 + " prints the successful calls per second as a share of that capacity.")
 public final class OverloadCommand implements Callable<Integer> {

@@ -27,9 +27,6 @@ import picocli.CommandLine.Spec;
 /** Compares the cost of a hit in the near cache with the cost of a hit in Spring's Caffeine cache. */
 @Command(
         name = "near-cache",
-        mixinStandardHelpOptions = true,
-        sortOptions = false,
-        usageHelpAutoWidth = true,
         description = "Compares a hit in the near cache with a hit in Spring's Caffeine cache, through a @Cacheable "
                 + "proxy and through Cache.get. Plain Caffeine has no limits. Bounded Caffeine has the near cache's "
                 + "size limit, expiry and statistics. The caches take turns, and the table shows the median round.")
@@ -39,33 +36,16 @@ public final class NearCacheCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Option(
-            names = "--threads",
-            split = ",",
-            paramLabel = "N",
-            defaultValue = "1,8",
-            description = "The numbers of reading threads. Default: ${DEFAULT-VALUE}")
-    private List<Integer> threads = List.of();
+    @Option(names = "--threads", split = ",", paramLabel = "N", description = "The numbers of reading threads.")
+    private List<Integer> threads = List.of(1, 8);
 
-    @Option(
-            names = "--keys",
-            paramLabel = "N",
-            defaultValue = "1000",
-            description = "The number of distinct keys. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--keys", paramLabel = "N", description = "The number of distinct keys.")
     private int keys = 1000;
 
-    @Option(
-            names = "--rounds",
-            paramLabel = "N",
-            defaultValue = "7",
-            description = "The number of measurements of each cache. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--rounds", paramLabel = "N", description = "The number of measurements of each cache.")
     private int rounds = 7;
 
-    @Option(
-            names = "--millis",
-            paramLabel = "MS",
-            defaultValue = "300",
-            description = "How long each measurement lasts. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--millis", paramLabel = "MS", description = "How long each measurement lasts.")
     private int millis = 300;
 
     @Mixin

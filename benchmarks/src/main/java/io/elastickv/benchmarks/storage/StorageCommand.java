@@ -24,9 +24,6 @@ import picocli.CommandLine.Spec;
 /** Prints how the cost of each storage operation changes with the number of entries. */
 @Command(
         name = "storage",
-        mixinStandardHelpOptions = true,
-        sortOptions = false,
-        usageHelpAutoWidth = true,
         description = "Prints the CPU time per item of storage operations, and the bytes per entry, for stores of "
                 + "different sizes. Each engine and size runs as one node in a new JVM.")
 public final class StorageCommand implements Callable<Integer> {
@@ -40,41 +37,27 @@ public final class StorageCommand implements Callable<Integer> {
             names = "--sizes",
             split = ",",
             paramLabel = "N",
-            defaultValue = "300000,3000000",
-            description = "The store sizes to measure, as numbers of entries. The output's Ratio column shows the"
-                    + " result for the last size divided by the result for the first size. Default:"
-                    + " ${DEFAULT-VALUE}")
-    private List<Integer> sizes = List.of();
+            description = "The store sizes to measure, as numbers of entries. The output's Ratio column shows the "
+                    + "result for the last size divided by the result for the first size.")
+    private List<Integer> sizes = List.of(300_000, 3_000_000);
 
-    @Option(
-            names = "--engines",
-            split = ",",
-            paramLabel = "off-heap|heap",
-            defaultValue = "off-heap,heap",
-            description = "The storage engines. Default: ${DEFAULT-VALUE}")
-    private List<StorageEngine> engines = List.of();
+    @Option(names = "--engines", split = ",", paramLabel = "off-heap|heap", description = "The storage engines.")
+    private List<StorageEngine> engines = List.of(StorageEngine.OFF_HEAP, StorageEngine.HEAP);
 
-    @Option(
-            names = "--rows",
-            split = ",",
-            paramLabel = "ROW",
-            description = "The rows to measure: put, insert, get, range, map-range, scan, map-scan, size, map-size, "
-                    + "expiry, checkpoint, split, merge, backup, restart, memory, checkpoint-size, disk. Default: all")
-    private List<StorageRow> rows = new ArrayList<>();
+    @Option(names = "--rows", split = ",", paramLabel = "ROW", description = "The rows to measure.")
+    private List<StorageRow> rows = List.of(StorageRow.values());
 
     @Option(
             names = "--rounds",
             paramLabel = "N",
-            defaultValue = "5",
-            description = "The maximum number of times that each measurement runs. The output shows the lowest cost"
-                    + " that was measured. Default: ${DEFAULT-VALUE}")
+            description = "The maximum number of times that each measurement runs. The output shows the lowest cost "
+                    + "that was measured.")
     private int rounds = 5;
 
     @Option(
             names = "--sample-millis",
             paramLabel = "N",
-            defaultValue = "300",
-            description = "How long one round of a small operation, such as a get, lasts. Default: ${DEFAULT-VALUE}")
+            description = "How long one round of a small operation, such as a get, lasts.")
     private int sampleMillis = 300;
 
     @Option(names = "--no-warmup", description = "Skips the warm-up, which makes the figures unreliable.")
@@ -88,7 +71,7 @@ public final class StorageCommand implements Callable<Integer> {
         sizes.forEach(size -> BenchmarkMain.check(spec, "--sizes", size, MIN_ENTRIES, BenchmarkMain.MAX_KEYS));
         BenchmarkMain.check(spec, "--rounds", rounds, 1, 1000);
         BenchmarkMain.check(spec, "--sample-millis", sampleMillis, 1, 60_000);
-        Set<StorageRow> chosen = rows.isEmpty() ? EnumSet.allOf(StorageRow.class) : EnumSet.copyOf(rows);
+        Set<StorageRow> chosen = EnumSet.copyOf(rows);
         List<String> titles = new ArrayList<>(List.of("Measurement", "Unit"));
         List<List<Map<String, Double>>> figuresByEngine = new ArrayList<>();
         for (StorageEngine engine : engines) {

@@ -16,9 +16,6 @@ import picocli.CommandLine.Spec;
 /** Prints how storage behaves with large slots, large values and large deletions. */
 @Command(
         name = "storage-limits",
-        mixinStandardHelpOptions = true,
-        sortOptions = false,
-        usageHelpAutoWidth = true,
         description = "Measures off-heap storage with large slots, large values and large deletions. Each scenario "
                 + "runs as one node in a new JVM.")
 public final class StorageLimitsCommand implements Callable<Integer> {
@@ -26,29 +23,21 @@ public final class StorageLimitsCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    @Option(
-            names = "--scenarios",
-            split = ",",
-            paramLabel = "NAME",
-            defaultValue = "large-slot,large-values,slot-merge,delete",
-            description = "The scenarios to run. Default: ${DEFAULT-VALUE}")
-    private List<StorageLimitsRun.Scenario> scenarios = List.of();
+    @Option(names = "--scenarios", split = ",", paramLabel = "NAME", description = "The scenarios to run.")
+    private List<StorageLimitsRun.Scenario> scenarios = List.of(StorageLimitsRun.Scenario.values());
 
     @Option(
             names = "--percent",
             paramLabel = "N",
-            defaultValue = "100",
-            description = "Scales the amount of data and the length of each sample. Default: ${DEFAULT-VALUE}")
+            description = "Scales the amount of data and the length of each sample.")
     private int percent = 100;
 
     @Option(
             names = "--settle",
             paramLabel = "S",
-            defaultValue = "40",
-            description = "How many seconds to wait before measuring, so that the node can release memory and disk"
-                    + " space. The 'delete' scenario waits this long after deleting all entries. The"
-                    + " 'large-values' scenario waits a quarter of this time after writing its values. Default:"
-                    + " ${DEFAULT-VALUE}")
+            description = "How many seconds to wait before measuring, so that the node can release memory and disk "
+                    + "space. The 'delete' scenario waits this long after deleting all entries. The "
+                    + "'large-values' scenario waits a quarter of this time after writing its values.")
     private int settleSeconds = 40;
 
     @Mixin
