@@ -112,7 +112,7 @@ final class LifecycleCore {
         return problem;
     }
 
-    private boolean hasReached(State other) {
+    boolean hasReached(State other) {
         return state.compareTo(other) >= 0;
     }
 

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +45,7 @@ final class LossRecovery {
             decided.retainAll(seen.lost);
             if (mayDecide(seen, view)) {
                 decide(seen, view, decided);
-            } else if (!decided.isEmpty()) {
+            } else if (!decided.isEmpty() || seen.lost.contains(ClusterRecord.REPLACED_DIRECTORIES)) {
                 context.node().goOnWithout(decided);
             }
         } catch (ElastickvException e) {
@@ -79,6 +80,10 @@ final class LossRecovery {
         if (groups.isEmpty()) {
             return;
         }
+        // An instance with a configured name may be back with an empty directory, and is then not among the absent
+        // members.
+        Set<String> named = new TreeSet<>(lost);
+        groups.forEach(group -> named.addAll(group.lostNodes()));
         boolean restores = groups.stream().anyMatch(group -> group.survivor().isEmpty());
         records.update(record -> {
             if (!mayDecide(record, view)) {
@@ -87,11 +92,12 @@ final class LossRecovery {
             rollCall.silent(record).forEach(one -> record.unlist(one.id()));
             if (restores) {
                 record.stop(false);
-                record.recordLoss("the instances " + lost + " had the only replicas of some shards. "
+                record.recordLoss("the instances " + named + " had the only replicas of some shards. "
                         + ClusterRecord.remainingCopy(record.backups));
             } else {
                 record.lost.addAll(lost);
-                record.recordLoss("the instances " + lost + " are lost, and the cluster continues from the surviving"
+                record.lost.add(ClusterRecord.REPLACED_DIRECTORIES);
+                record.recordLoss("the instances " + named + " are lost, and the cluster continues from the surviving"
                         + " replicas. Writes that only the lost instances had are missing");
             }
         });

@@ -72,7 +72,8 @@ final class RecordPoller {
         this.recovery = new LossRecovery(context, records, driver.rollCall);
         this.backups = driver.backups();
         this.startNanos = context.nanos();
-        this.startup = new StartupProgress(context, this::mayServe);
+        this.startup = new StartupProgress(
+                context, this::mayServe, () -> driver.ask(life -> life.hasReached(LifecycleCore.State.DRAINING)));
         this.answeredNanos = startNanos;
         records.inspectWith(new RecordRepair(context, records));
     }

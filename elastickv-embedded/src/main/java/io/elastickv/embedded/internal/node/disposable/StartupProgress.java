@@ -19,13 +19,15 @@ final class StartupProgress {
 
     private final LifecycleContext context;
     private final BooleanSupplier mayServe;
+    private final BooleanSupplier isLeaving;
     private final long startNanos;
     private volatile long foundingNanos;
     private volatile long polledNanos;
     private volatile boolean blocked;
     private volatile boolean over;
 
-    StartupProgress(LifecycleContext context, BooleanSupplier mayServe) {
+    StartupProgress(LifecycleContext context, BooleanSupplier mayServe, BooleanSupplier isLeaving) {
+        this.isLeaving = isLeaving;
         this.context = context;
         this.mayServe = mayServe;
         this.startNanos = context.nanos();
@@ -42,12 +44,13 @@ final class StartupProgress {
         }
     }
 
-    /** Returns whether the startup is over, because the node has served or has ended. */
+    /** Returns whether the startup is over, because the node has served, is leaving or has ended. */
     boolean isOver() {
         if (!over) {
             NodeView view = context.node().view();
             if ((view.isInCluster() && view.hasMajorities() && mayServe.getAsBoolean())
                     || context.node().hasEnded()
+                    || isLeaving.getAsBoolean()
                     || context.nanos() - startNanos >= MAX_NANOS) {
                 over = true;
             }
@@ -63,7 +66,7 @@ final class StartupProgress {
     /** Blocks while the node makes progress, unless the thread is interrupted. */
     void await() {
         while (isProgressing() && context.pause(20)) {
-            // The condition does the waiting.
+            // Each iteration has waited briefly.
         }
     }
 }
