@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.NodeStatistics;
 import io.elastickv.api.Watch;
@@ -50,7 +51,7 @@ final class LocalStatistics implements NodeStatistics {
      */
     private final Map<Integer, Map<String, Long>> followerLags = new ConcurrentHashMap<>();
 
-    // Guarded by this.
+    @GuardedBy("this")
     private boolean closed;
 
     LocalStatistics(

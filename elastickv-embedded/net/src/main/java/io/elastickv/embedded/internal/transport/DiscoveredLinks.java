@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.transport;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.handshake.Announcement;
 import io.elastickv.embedded.internal.handshake.PeerSocket;
@@ -52,10 +53,16 @@ final class DiscoveredLinks {
     private final OncePerInterval warnings = new OncePerInterval(Duration.ofSeconds(10));
     private volatile boolean stopped;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final Map<IpAddress, IpAddress> announced = new HashMap<>();
+
+    @GuardedBy("this")
     private Set<IpAddress> found = Set.of();
+
+    @GuardedBy("this")
     private Set<IpAddress> linked = Set.of();
+
+    @GuardedBy("this")
     private @Nullable String failure = "the discovery has not answered yet";
 
     DiscoveredLinks(

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.transport;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -38,15 +39,31 @@ public final class Outbox {
     private final int headerBytes;
     private final int maxBytes;
 
-    // All guarded by this.
+    @GuardedBy("this")
     private final ArrayDeque<OutFrame> sealed = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private final ArrayDeque<Transfer> transfers = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private final ArrayDeque<byte[]> jgroups = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private final ArrayDeque<OutFrame> pool = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private @Nullable OutFrame filling;
+
+    @GuardedBy("this")
     private long nextFrame = 1;
+
+    @GuardedBy("this")
     private int bytes;
+
+    @GuardedBy("this")
     private long largeBytes;
+
+    @GuardedBy("this")
     private int jgroupsBytes;
 
     public Outbox(int headerBytes, int maxBytes) {

@@ -201,6 +201,15 @@ public final class EventLoop implements Executor, AutoCloseable {
         return Thread.currentThread() == thread || Thread.currentThread() == stepper;
     }
 
+    /**
+     * Checks, if assertions are enabled, that the calling thread may use the state that belongs to this event loop.
+     * Before the loop runs and after it has ended, any thread may.
+     */
+    public void assertInLoop() {
+        assert inLoop() || terminated || (!parked && thread.getState() == Thread.State.NEW)
+                : Thread.currentThread().getName() + " uses the state of the event loop " + thread.getName();
+    }
+
     /** Returns the monotonic time, which is cached and refreshed in each iteration. */
     public long nowNanos() {
         return nowNanos;
@@ -221,11 +230,13 @@ public final class EventLoop implements Executor, AutoCloseable {
 
     /** Registers a ticker for the regular ticks. */
     public void addTicker(Ticker ticker) {
+        assertInLoop();
         tickers.add(ticker);
     }
 
     /** Removes a ticker that {@link #addTicker} has registered. */
     public void removeTicker(Ticker ticker) {
+        assertInLoop();
         int at = tickers.indexOf(ticker);
         if (at >= 0) {
             tickers.remove(at);
@@ -240,6 +251,7 @@ public final class EventLoop implements Executor, AutoCloseable {
      * {@link #nowNanos()}. If the ticker also receives periodic calls, the periodic calls continue.
      */
     public void tickAt(Ticker ticker, long atNanos) {
+        assertInLoop();
         alarms.add(new Alarm(atNanos, ticker));
     }
 
@@ -248,6 +260,7 @@ public final class EventLoop implements Executor, AutoCloseable {
      * writes and messages.
      */
     void markDirty(ReplicaGroup group) {
+        assertInLoop();
         if (!group.dirty) {
             group.dirty = true;
             dirty.add(group);

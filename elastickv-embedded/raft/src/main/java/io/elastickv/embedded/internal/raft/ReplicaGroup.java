@@ -176,6 +176,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
 
     /** Starts the replica. */
     public void start() {
+        stateMachine.checkThreadWith(loop::assertInLoop);
         loop.addTicker(this);
         loop.markDirty(this);
     }
@@ -272,6 +273,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
      * Members are identified by member ID.
      */
     public List<PeerProgress> progress() {
+        loop.assertInLoop();
         return failed || closed ? List.of() : core.progress();
     }
 
@@ -299,6 +301,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
 
     @Override
     public void propose(byte[] payload, ProposalCallback callback) {
+        loop.assertInLoop();
         if (failed || closed) {
             callback.notProposed(Refusal.FAILED, null);
             return;
@@ -314,11 +317,13 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
 
     @Override
     public void afterPendingProposals(Runnable task) {
+        loop.assertInLoop();
         proposals.afterAll(task);
     }
 
     @Override
     public void freeze(long maxNanos, FreezeCallback callback) {
+        loop.assertInLoop();
         if (failed || closed) {
             callback.broken("the replica has stopped");
             return;
@@ -329,6 +334,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
 
     @Override
     public boolean thaw(long token) {
+        loop.assertInLoop();
         boolean lasted = freeze.thaw(token, loop.nowNanos());
         loop.markDirty(this);
         return lasted;
@@ -337,6 +343,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
     /** Starts a linearizable read. All reads of one event-loop iteration share one ReadIndex request. */
     @Override
     public void read(ReadCallback callback) {
+        loop.assertInLoop();
         if (failed || closed) {
             callback.failed(Refusal.FAILED, null);
             return;
@@ -347,6 +354,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
 
     /** Proposes a change to a single member of the group. */
     public void changeMembers(MemberChange change, MembershipCallback callback) {
+        loop.assertInLoop();
         if (failed || closed) {
             callback.refused("the replica has failed or is closed");
             return;
@@ -370,6 +378,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
 
     /** Returns the operations that influence which replica leads the group. */
     public Leadership leadership() {
+        loop.assertInLoop();
         return leadership;
     }
 
@@ -378,11 +387,13 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
      * this replica proposed the entry and has not restarted since.
      */
     public boolean leadsTermOf(long index) {
+        loop.assertInLoop();
         return core.role() == Role.LEADER && core.termAt(index) == core.term();
     }
 
     @Override
     public void checkpoint(Executor background, CheckpointCallback callback) {
+        loop.assertInLoop();
         if (failed || closed) {
             callback.failed(new IllegalStateException(GroupName.of(groupId) + ": the replica has failed or is closed"));
             return;
@@ -399,6 +410,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
 
     @Override
     public void keepOnlyNewestCheckpoint(Executor background, CheckpointCallback callback) {
+        loop.assertInLoop();
         if (failed || closed) {
             callback.failed(new IllegalStateException(GroupName.of(groupId) + ": the replica has failed or is closed"));
             return;
@@ -418,6 +430,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
 
     @Override
     public void compact(boolean pressing) {
+        loop.assertInLoop();
         if (serves()) {
             compaction.compact(pressing);
         }
@@ -432,6 +445,7 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
 
     /** Handles a message from another replica. */
     public void receive(String fromMember, RaftMessage message) {
+        loop.assertInLoop();
         if (failed || closed) {
             return;
         }

@@ -428,4 +428,16 @@ class EventLoopTest {
             assertThat(ticks).hasValue(1);
         }
     }
+
+    @Test
+    void anotherThreadMustNotUseTheStateOfARunningLoop() {
+        try (EventLoop running = new EventLoop("checked", null, () -> 0, new NoNetwork())) {
+            running.start();
+            CompletableFuture.runAsync(() -> running.addTicker(now -> {}), running)
+                    .join();
+            assertThatThrownBy(() -> running.addTicker(now -> {}))
+                    .isInstanceOf(AssertionError.class)
+                    .hasMessageContaining("event loop checked");
+        }
+    }
 }

@@ -48,6 +48,7 @@ final class BlockedQuery implements LockRequest.Caller, QueryReply {
 
     /** Waits for the prepared transaction that has blocked the query. Must be called on the event loop. */
     void await(QueryResult.Blocked blocked) {
+        loop.assertInLoop();
         lastResult = blocked;
         table.awaitIntent(request, blocked.blocker());
         queue.scheduleTimers();

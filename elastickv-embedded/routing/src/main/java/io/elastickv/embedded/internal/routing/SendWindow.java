@@ -86,6 +86,7 @@ final class SendWindow implements EventLoop.Ticker {
 
     /** Sends the first attempt of an operation, now or when the operation's turn has come. */
     void offer(ShardOperation operation) {
+        loop.assertInLoop();
         Lane lane = laneOf(operation);
         if (!isPaced(operation)) {
             send.accept(operation);

@@ -116,6 +116,7 @@ public final class ShardClient implements EventLoop.Ticker {
 
     /** Starts an operation, or continues an operation from another shard. Must be called on the event loop. */
     public void take(ShardOperation operation) {
+        loop.assertInLoop();
         if (closed) {
             admission.release(operation);
             operation.done = true;
@@ -145,6 +146,7 @@ public final class ShardClient implements EventLoop.Ticker {
      * called on the event loop.
      */
     void shedCallers(@Nullable String reason) {
+        loop.assertInLoop();
         shedding = reason;
         for (ShardOperation operation : pending.all()) {
             if (reason != null && operation.patient && !operation.done && operation.holder == this) {
@@ -162,6 +164,7 @@ public final class ShardClient implements EventLoop.Ticker {
 
     /** Makes one attempt of an operation that this client holds. Must be called on the event loop. */
     void attempt(ShardOperation operation) {
+        loop.assertInLoop();
         ShardClient owner = ownerOf(operation);
         if (owner != this) {
             move(operation, owner);
@@ -277,6 +280,7 @@ public final class ShardClient implements EventLoop.Ticker {
      * whether the operation had an effect. Must be called on the event loop.
      */
     void routesChanged() {
+        loop.assertInLoop();
         for (ShardOperation operation : pending.all()) {
             if (operation.done || operation.holder != this || operation.attemptPending) {
                 continue;
@@ -299,6 +303,7 @@ public final class ShardClient implements EventLoop.Ticker {
      * on the event loop.
      */
     void retire() {
+        loop.assertInLoop();
         retired = true;
         routesChanged();
         leaveIfDone();
@@ -378,17 +383,20 @@ public final class ShardClient implements EventLoop.Ticker {
 
     /** Starts using a local replica. Must be called on the event loop. */
     void localAdded(ShardEndpoint endpoint) {
+        loop.assertInLoop();
         attempts.local(endpoint);
     }
 
     /** Stops using the local replica. Must be called on the event loop. */
     void localGone() {
+        loop.assertInLoop();
         attempts.local(null);
         route.forget(self);
     }
 
     /** Fails all operations in progress. Must be called on the event loop. */
     void close(String reason) {
+        loop.assertInLoop();
         closed = true;
         for (ShardOperation operation : pending.all()) {
             if (operation.done) {

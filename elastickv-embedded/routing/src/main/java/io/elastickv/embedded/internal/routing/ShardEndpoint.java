@@ -144,6 +144,7 @@ public final class ShardEndpoint {
      * {@code envelope}. The callback's result is a {@code CommandResult}.
      */
     public void write(byte[] envelope, ProposalCallback callback) {
+        group.loop().assertInLoop();
         DiskAccess disk = stateMachine.store().disk();
         if (disk != null && CommandCodec.decode(envelope).command() instanceof Command.EvictExpired evict) {
             diskWrites.whenLoaded(disk, evict, () -> queue.propose(envelope, callback));
@@ -154,6 +155,7 @@ public final class ShardEndpoint {
 
     /** Proposes a client's command as soon as nothing conflicts with it. {@code envelope} contains the command. */
     void write(byte[] envelope, Command command, WaitTerms terms, WriteReply reply) {
+        group.loop().assertInLoop();
         boolean throttled = !relief.isEmpty()
                 && terms.ticket() == WaitTerms.NO_TICKET
                 && group.status().role() == Role.LEADER

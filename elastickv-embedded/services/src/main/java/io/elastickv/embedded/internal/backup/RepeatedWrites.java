@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.backup;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.NotAppliedException;
 import io.elastickv.api.OverloadedException;
@@ -38,15 +39,31 @@ final class RepeatedWrites {
     private final long deadlineNanos;
     private final BooleanSupplier nodeClosed;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private int writes;
+
+    @GuardedBy("this")
     private long bytes;
+
+    @GuardedBy("this")
     private long entriesDone;
+
+    @GuardedBy("this")
     private long expired;
+
+    @GuardedBy("this")
     private boolean unknown;
+
+    @GuardedBy("this")
     private boolean acknowledged;
+
+    @GuardedBy("this")
     private boolean stopped;
+
+    @GuardedBy("this")
     private CompletableFuture<Boolean> progress = new CompletableFuture<>();
+
+    @GuardedBy("this")
     private @Nullable RuntimeException failure;
 
     /**

@@ -201,6 +201,7 @@ public final class HostedReplica implements CheckpointedReplica {
 
     @Override
     public void propose(byte[] payload, ProposalCallback callback) {
+        loop().assertInLoop();
         if (stopped) {
             callback.notProposed(Refusal.FAILED, null);
             return;
@@ -211,11 +212,13 @@ public final class HostedReplica implements CheckpointedReplica {
 
     @Override
     public void afterPendingProposals(Runnable task) {
+        loop().assertInLoop();
         proposals.afterAll(task);
     }
 
     @Override
     public void read(ReadCallback callback) {
+        loop().assertInLoop();
         if (stopped) {
             callback.failed(Refusal.FAILED, null);
             return;
@@ -226,6 +229,7 @@ public final class HostedReplica implements CheckpointedReplica {
 
     @Override
     public void freeze(long maxNanos, FreezeCallback callback) {
+        loop().assertInLoop();
         if (stopped) {
             callback.broken("the replica has stopped");
             return;
@@ -236,6 +240,7 @@ public final class HostedReplica implements CheckpointedReplica {
 
     @Override
     public boolean thaw(long token) {
+        loop().assertInLoop();
         scheduleStep();
         return freeze.thaw(token, loop.nowNanos());
     }

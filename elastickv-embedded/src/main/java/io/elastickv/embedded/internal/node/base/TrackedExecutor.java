@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.base;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.common.Environment;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -22,9 +23,13 @@ public final class TrackedExecutor implements Executor {
     private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
     private final Environment environment;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final Set<Task> unstarted = new LinkedHashSet<>();
+
+    @GuardedBy("this")
     private int tasks;
+
+    @GuardedBy("this")
     private boolean closed;
 
     public TrackedExecutor(Environment environment, Executor target) {

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
@@ -76,9 +77,12 @@ public final class Checkpointer {
     /** The groups in {@link #requested} whose checkpoint no caller is waiting for. */
     private final Set<Integer> unhurried = ConcurrentHashMap.newKeySet();
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final Map<Integer, Attempts> attempts = new HashMap<>();
+
+    @GuardedBy("this")
     private @Nullable CheckpointedReplica running;
+
     /** Whether a caller is waiting for the checkpoint that is being written. */
     private volatile boolean awaited;
 

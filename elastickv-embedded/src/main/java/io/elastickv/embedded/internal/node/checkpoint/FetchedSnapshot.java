@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Incoming;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.LoadCallback;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
@@ -23,8 +24,10 @@ final class FetchedSnapshot implements Incoming {
     private final Runnable onInstalled;
     private final Runnable onClosed;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private @Nullable LoadedState loaded;
+
+    @GuardedBy("this")
     private boolean closed;
 
     /**

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.shard.LoadedState;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
@@ -32,7 +33,7 @@ final class SnapshotExport {
     private volatile @Nullable StreamedCheckpoint stream;
     private volatile @Nullable StateCapture capture;
 
-    /** Guarded by this. */
+    @GuardedBy("this")
     private @Nullable LoadedState state;
 
     SnapshotExport(CheckpointManifest source, Executor blocking) {

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.disposable;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
@@ -24,9 +25,13 @@ final class Fence {
     private final LongSupplier nanos;
     private volatile long validUntilNanos;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private boolean polling;
+
+    @GuardedBy("this")
     private long failingSinceNanos;
+
+    @GuardedBy("this")
     private long tickNanos;
 
     Fence(LongSupplier nanos) {

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.disposable;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.node.disposable.Effect.Plain;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
@@ -33,7 +34,7 @@ final class LifecycleDriver {
     private final OncePerInterval warnings = new OncePerInterval(Duration.ofSeconds(10));
     private final CompletableFuture<Boolean> handedOver = new CompletableFuture<>();
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final LifecycleCore core;
 
     /** Used only by the thread of the hand-over. */

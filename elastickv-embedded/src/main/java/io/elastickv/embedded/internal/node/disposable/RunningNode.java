@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.disposable;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.LostMajority;
 import io.elastickv.api.UnavailableException;
@@ -65,7 +66,7 @@ final class RunningNode implements LocalNode {
 
     private final AtomicBoolean joins = new AtomicBoolean();
 
-    // Guarded by this.
+    @GuardedBy("this")
     private boolean closing;
 
     /** The cluster to join, empty for any cluster, or null for none. */

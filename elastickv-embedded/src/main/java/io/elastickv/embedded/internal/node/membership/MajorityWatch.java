@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.membership;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ClusterListener;
 import io.elastickv.embedded.internal.common.Environment;
@@ -52,9 +53,13 @@ public final class MajorityWatch {
     private final EventDispatcher events;
     private final Membership membership;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private long wholeNanos;
+
+    @GuardedBy("this")
     private long checkedNanos;
+
+    @GuardedBy("this")
     private boolean blocked;
 
     /** The earliest time at which to advise accepting a loss. */

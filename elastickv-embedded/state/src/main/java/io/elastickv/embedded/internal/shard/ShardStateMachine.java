@@ -63,6 +63,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     private static final int SESSION_SHARD_BITS = 19;
 
     private final int shardId;
+    private volatile Runnable threadCheck = () -> {};
     private final SessionLimits limits;
     private final LoadMeter meter;
     /** Written by the apply thread only. */
@@ -138,6 +139,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      */
     @Override
     public CommandResult apply(long index, byte[] envelope) {
+        threadCheck.run();
         if (index <= appliedIndex.getPlain()) {
             throw new IllegalStateException(
                     "shard " + shardId + ": cannot apply entry " + index + " after entry " + appliedIndex.getPlain());
@@ -161,10 +163,12 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     /** Advances {@link #appliedIndex} past an entry that is not a command. Must be called on the apply thread. */
     @Override
     public void skip(long index) {
+        threadCheck.run();
         appliedIndex.setRelease(index);
     }
 
     private CommandResult apply(AppliedState present, long index, Envelope envelope) {
+        threadCheck.run();
         ShardStore store = present.store;
         SessionTable sessions = present.sessions;
         store.beginCommand(index);
@@ -303,16 +307,19 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      * entry that is modified, and fails if these old versions need more memory than {@code bound} allows.
      */
     public StateCapture beginCapture(CaptureBound bound) {
+        threadCheck.run();
         return completeState().beginCapture(appliedIndex.getPlain(), store -> store.beginCapture(bound));
     }
 
     /** Like {@link #beginCapture()}, for the replica's own checkpoint. See {@link ShardStore#beginCheckpoint}. */
     public StateCapture beginCheckpoint() {
+        threadCheck.run();
         return completeState().beginCapture(appliedIndex.getPlain(), store -> store.beginCheckpoint(captureBound));
     }
 
     /** Like {@link #beginCapture()}, for a backup. See {@link ShardStore#beginExport}. */
     public StateCapture beginExport() {
+        threadCheck.run();
         return completeState().beginCapture(appliedIndex.getPlain(), store -> store.beginExport(captureBound));
     }
 
@@ -388,6 +395,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      *     finished, and the caller must run the task.
      */
     public Runnable discardState() {
+        threadCheck.run();
         // The task must drop its reference to the old state, because the caller may keep the task during the load.
         AtomicReference<@Nullable AppliedState> old = new AtomicReference<>(state);
         AppliedState placeholder = state.placeholder(limits);
@@ -492,6 +500,7 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
      * thread, but any thread may call the returned supplier.
      */
     public Supplier<List<MergeChunk.Session>> sessions() {
+        threadCheck.run();
         List<SessionStore.Captured> captured = state.sessions.capture();
         return () -> SessionTable.export(captured);
     }
@@ -693,5 +702,10 @@ public final class ShardStateMachine implements StateMachine, AutoCloseable {
     @Override
     public void close() {
         state.close();
+    }
+
+    @Override
+    public void checkThreadWith(Runnable check) {
+        threadCheck = check;
     }
 }

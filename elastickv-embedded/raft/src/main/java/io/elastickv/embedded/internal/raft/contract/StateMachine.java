@@ -46,4 +46,7 @@ public interface StateMachine {
 
     /** Throws an exception if another thread has found the state to be unreadable. The exception stops the replica. */
     default void checkStorage() {}
+
+    /** Receives an assertion that the caller is on the apply thread, once that thread is known. */
+    default void checkThreadWith(Runnable check) {}
 }
