@@ -28,13 +28,7 @@
         <!-- The layers are optional, because the jar contains their classes (ADR 0080). -->
         <dependency>
             <groupId>io.elastickv</groupId>
-            <artifactId>elastickv-embedded-placement</artifactId>
-            <version>${project.version}</version>
-            <optional>true</optional>
-        </dependency>
-        <dependency>
-            <groupId>io.elastickv</groupId>
-            <artifactId>elastickv-embedded-services</artifactId>
+            <artifactId>elastickv-embedded-lifecycle</artifactId>
             <version>${project.version}</version>
             <optional>true</optional>
         </dependency>
@@ -121,6 +115,13 @@
             <type>test-jar</type>
             <scope>test</scope>
         </dependency>
+        <dependency>
+            <groupId>io.elastickv</groupId>
+            <artifactId>elastickv-embedded-replicas</artifactId>
+            <version>${project.version}</version>
+            <type>test-jar</type>
+            <scope>test</scope>
+        </dependency>
     </dependencies>
 
     <build>
@@ -146,11 +147,11 @@
                                     <fileset dir="placement/target/classes"/>
                                     <fileset dir="routing/target/classes"/>
                                     <fileset dir="services/target/classes"/>
+                                    <fileset dir="replicas/target/classes"/>
+                                    <fileset dir="lifecycle/target/classes"/>
                                     <preserveintarget includes="META-INF/**,io/elastickv/embedded/*">
                                         <include name="io/elastickv/embedded/internal/engine/**"/>
-                                        <include name="io/elastickv/embedded/internal/meeting/**"/>
-                                        <include name="io/elastickv/embedded/internal/memory/**"/>
-                                        <include name="io/elastickv/embedded/internal/node/**"/>
+                                        <include name="io/elastickv/embedded/internal/node/*"/>
                                         <include name="io/elastickv/embedded/internal/shaded/**"/>
                                     </preserveintarget>
                                 </sync>
@@ -284,6 +285,8 @@
                                         <source>placement/src/main/java</source>
                                         <source>routing/src/main/java</source>
                                         <source>services/src/main/java</source>
+                                        <source>replicas/src/main/java</source>
+                                        <source>lifecycle/src/main/java</source>
                                     </sources>
                                 </configuration>
                             </execution>

@@ -24,6 +24,8 @@
         <module>../placement</module>
         <module>../routing</module>
         <module>../services</module>
+        <module>../replicas</module>
+        <module>../lifecycle</module>
         <module>../test-support</module>
         <module>../simulation</module>
         <module>../cluster-tests</module>

@@ -35,9 +35,6 @@ final class PackagesTest {
     /** Matches the qualified name of a type or member, and captures the package. */
     private static final Pattern QUALIFIED_NAME = Pattern.compile("([a-z][a-z0-9_.]*)\\.[A-Z*]");
 
-    /** Cycles through these packages are tolerated. */
-    private static final Set<String> EXEMPT = Set.of("io.elastickv.embedded", "io.elastickv.benchmarks");
-
     /** For each package, the other packages that it uses, each with one example of a use. */
     private static final Map<String, Map<String, String>> uses = new TreeMap<>();
 
@@ -64,7 +61,7 @@ final class PackagesTest {
 
     @Test
     void packagesHaveNoCycles() {
-        Set<String> checked = new HashSet<>(EXEMPT);
+        Set<String> checked = new HashSet<>();
         uses.keySet().forEach(name -> assertNoCycle(name, new ArrayList<>(), checked));
     }
 

@@ -51,7 +51,7 @@ public record CheckpointPolicy(long minimumBytes, double stateRatio, long logLim
      *
      * <ul>
      *   <li>Normally the result is 3. Checkpoints then hardly slow down the application's writes, even on busy
-     *       processors (docs/reference/benchmarks.md).
+     *       processors.
      *   <li>The result drops as a checkpoint becomes overdue.
      *   <li>The result is 0, so that the checkpoint is written at full speed, if {@code urgency} is 3 or more. A
      *       checkpoint always counts as that urgent while a caller is waiting for it, and while the node's log is too
