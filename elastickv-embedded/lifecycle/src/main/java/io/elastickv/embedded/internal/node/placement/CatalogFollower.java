@@ -191,7 +191,11 @@ public final class CatalogFollower implements CatalogMirror.Listener {
     }
 
     private void members(CatalogState before, CatalogState after) {
-        if (before.nodes().equals(after.nodes())) {
+        // After a crash, the stored member list may have a node that has joined and left since the catalog was saved.
+        ClusterLayout stored = membership.layout();
+        if (before.nodes().equals(after.nodes())
+                && (stored == null
+                        || stored.members().stream().map(Member::name).allMatch(after.nodes()::containsKey))) {
             return;
         }
         List<Member> members =
