@@ -129,6 +129,9 @@ interface LocalNode {
     /** Returns the local replicas that are one of two voters, by group. */
     Map<Integer, Pair> pairs();
 
+    /** Returns the groups of which the node reaches neither a leader nor a majority. */
+    Set<Integer> unavailableGroups();
+
     /** Lets a replica continue without its partner, as soon as that is safe. */
     void outlive(int group, Pair pair);
 

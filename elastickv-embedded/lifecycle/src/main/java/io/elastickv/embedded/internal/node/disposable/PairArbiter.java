@@ -25,6 +25,9 @@ final class PairArbiter {
     /** A node that reaches less than half of the members lets the larger side of a partition claim first. */
     private static final long MINORITY_PATIENCE_NANOS = 2_500_000_000L;
 
+    /** A lone node whose verdicts would leave some groups unavailable lets a partner with all groups claim first. */
+    private static final long INCOMPLETE_PATIENCE_NANOS = 5_000_000_000L;
+
     private static final long STUCK_NANOS = 5_000_000_000L;
 
     private final LifecycleContext context;
@@ -49,9 +52,8 @@ final class PairArbiter {
                 .map(Pair::partner)
                 .filter(partner -> !isPresent(partner, view))
                 .toList();
-        boolean isMinority = 2 * view.members(true).size() < view.members().size();
-        Set<String> lost =
-                absences.lasting(absent, isMinority ? MINORITY_PATIENCE_NANOS : PATIENCE_NANOS, context.nanos());
+
+        Set<String> lost = absences.lasting(absent, patienceNanos(view, pairs.keySet()), context.nanos());
         // A partner that has committed its own removal may have deleted its replica before this voter learned of that.
         Set<Map.Entry<Integer, Pair>> stuck = changes.lasting(
                 pairs.entrySet().stream()
@@ -88,6 +90,16 @@ final class PairArbiter {
                             .toList());
         }
         pairs.forEach(context.node()::outlive);
+    }
+
+    private long patienceNanos(NodeView view, Set<Integer> claimable) {
+        int present = view.members(true).size();
+        if (present == 1
+                && !view.hasMajorities()
+                && !claimable.containsAll(context.node().unavailableGroups())) {
+            return INCOMPLETE_PATIENCE_NANOS;
+        }
+        return 2 * present < view.members().size() ? MINORITY_PATIENCE_NANOS : PATIENCE_NANOS;
     }
 
     /** Claims all verdicts or none, so that the two sides of a partition do not each win some of the groups. */

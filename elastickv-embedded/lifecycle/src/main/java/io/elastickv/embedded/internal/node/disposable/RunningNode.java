@@ -280,6 +280,11 @@ final class RunningNode implements LocalNode {
         return Map.copyOf(pairs);
     }
 
+    @Override
+    public Set<Integer> unavailableGroups() {
+        return node.watch().missing().keySet();
+    }
+
     /** Runs a task on the event loop of each replica, and returns whether all tasks have finished in time. */
     private boolean onEachReplica(BiConsumer<ShardHost, Runnable> task) {
         List<ShardHost> hosts = List.copyOf(context.hosts().values());

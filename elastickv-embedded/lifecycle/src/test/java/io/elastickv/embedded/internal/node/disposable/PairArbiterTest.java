@@ -41,6 +41,7 @@ class PairArbiterTest extends Environment {
     private Pair pair;
     private long nanos;
     private boolean isStillLoser;
+    private NodeView view = TOGETHER;
 
     @BeforeEach
     void startCluster(@TempDir Path root) throws IOException {
@@ -53,6 +54,7 @@ class PairArbiterTest extends Environment {
         LocalNode node = Stubs.of(LocalNode.class, (proxy, method, arguments) -> switch (method.getName()) {
             case "self" -> SELF;
             case "pairs" -> Map.of(0, pair);
+            case "unavailableGroups" -> Set.of(0, 1);
             case "isStillLoserOf" -> isStillLoser;
             case "outlive" -> outlived.add((Pair) arguments[1]);
             default -> throw new AssertionError(method);
@@ -94,12 +96,29 @@ class PairArbiterTest extends Environment {
         assertThat(outlived).containsExactly(pair);
     }
 
+    @Test
+    void aLoneNodeThatCannotContinueAllGroupsLetsItsPartnerClaimFirst() throws IOException {
+        view = new NodeView(
+                "cluster",
+                false,
+                TOGETHER.members(),
+                Set.of(),
+                Map.of("a", new LocalNode.Peer(SELF.id(), LocalNode.Stage.SERVING)),
+                Set.of(),
+                false,
+                false);
+        run(5, 1, false);
+        assertThat(outlived).isEmpty();
+        run(1, 1, false);
+        assertThat(outlived).containsExactly(pair);
+    }
+
     private void run(int seconds, long version, boolean changing) throws IOException {
         String self = MemberId.of("a", ReplicaKey.directoryOf(SELF.id()));
         String partner = MemberId.of("b", ReplicaKey.directoryOf(PARTNER.id()));
         pair = new Pair(version, self, partner, Set.of(self, partner), changing);
         for (int i = 0; i < seconds; i++) {
-            arbiter.step(records.read(), TOGETHER);
+            arbiter.step(records.read(), view);
             nanos += 1_000_000_000L;
         }
     }
