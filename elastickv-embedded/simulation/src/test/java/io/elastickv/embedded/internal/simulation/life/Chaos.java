@@ -36,7 +36,7 @@ final class Chaos {
         kinds = Stream.of(Kind.values())
                 .filter(kind -> kind == Kind.START || life.chance(2))
                 .toList();
-        for (int left = life.random.nextInt(2, 8); left > 0; left--) {
+        for (int left = life.random.nextInt(2, 11); left > 0; left--) {
             if (life.instances.isEmpty()) {
                 life.startSome(1);
             } else {

@@ -1,9 +1,11 @@
 package io.elastickv.embedded.internal.simulation.life;
 
+import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvException;
+import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.simulation.process.MemoryFiles;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -117,7 +119,7 @@ enum Episode {
         @Override
         void run(Life life) {
             life.allowLoss();
-            life.some().forEach(Instance::end);
+            life.some().forEach(life.chance(2) ? Instance::end : instance -> life.restart(instance, false));
             life.startSome(life.random.nextInt(life.instances.isEmpty() ? 1 : 0, 3));
         }
     },
@@ -126,7 +128,7 @@ enum Episode {
     BAD_IMAGE {
         @Override
         void run(Life life) {
-            if (life.episodes.size() > 1) {
+            if (life.now() > 5 * SECOND || life.episodes.get(0) != this) {
                 life.pass(185 * SECOND); // The promise is for instances whose own probation is over.
             }
             List<Instance> old = life.all();
@@ -159,6 +161,27 @@ enum Episode {
             life.isolate(List.of(life.pick(life.instances)));
             awaitService(life, life.all(), 1);
             life.pass(life.between(0, 15 * SECOND));
+        }
+    },
+
+    /** Separates a lone instance from a new one while their groups are becoming pairs. */
+    PARTITION_WHILE_JOINING {
+        @Override
+        void run(Life life) {
+            life.stopAndWait(life.all().subList(1, life.instances.size()));
+            life.settle();
+            List<Instance> added = life.startSome(1);
+            EmbeddedNode old = (EmbeddedNode) life.instances.get(0).node;
+            life.awaitClosely(() -> old.hosts().values().stream()
+                    .anyMatch(host -> host.group()
+                                    .status()
+                                    .committedConfiguration()
+                                    .voters()
+                                    .size()
+                            > 1));
+            life.threads.sleep(life.between(0, life.chance(2) ? 5 * MILLI : 500 * MILLI));
+            life.isolate(added);
+            awaitService(life, life.all(), 1);
         }
     },
 

@@ -63,7 +63,15 @@ final class Instance extends SimulatedProcess {
         this.machine = machine;
     }
 
+    static String endpointOf(int machine) {
+        return addressOf(machine) + ":" + Elastickv.DEFAULT_PORT;
+    }
+
     String address() {
+        return addressOf(machine);
+    }
+
+    private static String addressOf(int machine) {
         return "10.0." + machine / 200 + "." + (1 + machine % 200);
     }
 
@@ -71,12 +79,24 @@ final class Instance extends SimulatedProcess {
         life.trace(this + " starts");
         Elastickv builder = SimulatedBuilder.in(this)
                 .address(address(), Elastickv.DEFAULT_PORT)
-                .disposable()
                 .meetingPlace(database.new Connection(this))
                 .shards(life.shards)
                 .backups(life.backupInterval, 2);
-        if (life.acceptsLoss) {
+        if (life.usesVolumes) {
+            life.founding.configure(builder, machine);
+        } else {
+            builder.disposable();
+        }
+        if (storageless && !life.instances.isEmpty() && life.hasOperator) {
+            builder.seeds(life.instances.stream()
+                    .map(other -> endpointOf(other.machine))
+                    .toList());
+        }
+        if (life.acceptsLoss && !life.usesVolumes) {
             builder.acceptLossAutomatically();
+        }
+        if (life.generatesSecret) {
+            builder.generateSharedSecret();
         }
         if (life.leaseReads) {
             builder.leaseReads();

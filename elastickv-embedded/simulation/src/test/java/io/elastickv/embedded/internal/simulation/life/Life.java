@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.simulation.life;
 
+import java.util.function.BooleanSupplier;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
@@ -47,6 +48,8 @@ final class Life {
     /** The running processes of the application. */
     final List<Instance> instances = new ArrayList<>();
 
+    final Founding founding;
+    final boolean generatesSecret;
     final int shards;
     final boolean acceptsLoss;
     final boolean leaseReads;
@@ -58,6 +61,9 @@ final class Life {
 
     /** Whether the operator follows the advice of a node that reports an outage. */
     boolean hasOperator;
+
+    /** Whether new processes start as nodes with volumes. */
+    boolean usesVolumes;
 
     /** Summarizes the results of all calls and the changes of the record, with their times. */
     long digest;
@@ -74,21 +80,30 @@ final class Life {
         this.shards = random.nextInt(1, 4);
         this.acceptsLoss = chance(2);
         this.leaseReads = chance(3);
-        this.namesMachines = chance(4);
-        this.fixesDirectories = chance(3);
+        this.founding = chance(12) ? pick(List.of(Founding.values())) : Founding.MEETING_PLACE;
+        this.namesMachines = chance(4) || founding != Founding.MEETING_PLACE;
+        this.fixesDirectories = chance(3) || founding != Founding.MEETING_PLACE;
         this.maxClockErrorMillis = pick(List.of(0L, 500L, 60_000L));
+        this.generatesSecret = chance(40);
         this.backupInterval = Duration.ofSeconds(pick(List.of(10, 60)));
         for (int left = random.nextInt(1, 3); left > 0; left--) {
-            episodes.add(chance(5) ? Episode.CHAOS : pick(List.of(Episode.values())));
+            episodes.add(chance(3) ? Episode.CHAOS : pick(List.of(Episode.values())));
         }
     }
 
     /** Runs the life, and returns the first violation, or null. */
     @Nullable
     Throwable run() {
+        return run(this::live);
+    }
+
+    /** Runs a script instead of the random founding and episodes. */
+    @Nullable
+    Throwable run(Runnable script) {
         return threads.run(() -> {
             try {
-                live();
+                counters.keepCalling();
+                script.run();
             } catch (AssertionError e) {
                 threads.fail(e);
             } finally {
@@ -99,10 +114,8 @@ final class Life {
     }
 
     private void live() {
-        trace("shards " + shards + ", acceptsLoss " + acceptsLoss + ", leaseReads " + leaseReads);
-        counters.keepCalling();
-        startSome(random.nextInt(1, 4));
-        settle();
+        trace(founding + ", shards " + shards + ", acceptsLoss " + acceptsLoss + ", leaseReads " + leaseReads);
+        founding.run(this);
         for (Episode episode : episodes) {
             trace("episode " + episode);
             episode.run(this);
@@ -151,11 +164,18 @@ final class Life {
             for (Instance instance : List.copyOf(instances)) {
                 if (instance.failure != null && !instance.stopping) {
                     check(
-                            checks.lossIsAllowed,
+                            checks.lossIsAllowed || checks.failureIsAllowed,
                             () -> "a healthy instance fails: " + instance + ": " + instance.failure);
                     restart(instance, true);
                 } else if (hasOperator && instance.reportsOutage && chance(10)) {
-                    instance.soon(() -> acceptLoss(instance));
+                    // The operator's tool is a storage-less node.
+                    Instance asking = chance(4) ? startOutsider(database, true) : instance;
+                    asking.after(asking == instance ? 0 : SECOND, () -> {
+                        acceptLoss(asking);
+                        if (asking != instance) {
+                            asking.stop();
+                        }
+                    });
                 }
             }
             if (threads.hasFailed()) {
@@ -183,6 +203,14 @@ final class Life {
         if (problem != null) {
             throw new AssertionError(violation + ": " + problem);
         }
+    }
+
+    /** Returns within a millisecond of the moment at which the condition holds. */
+    void awaitClosely(BooleanSupplier condition) {
+        for (int i = 0; i < 20_000 && !condition.getAsBoolean(); i++) {
+            threads.sleep(MILLI);
+        }
+        check(condition.getAsBoolean(), () -> "the awaited moment does not come");
     }
 
     void awaitReady(List<Instance> some) {
@@ -226,6 +254,7 @@ final class Life {
         trace("the cluster has settled");
         instances.forEach(instance -> instance.excused = false);
         checks.lossIsAllowed = false;
+        checks.failureIsAllowed = false;
         hasOperator = false;
     }
 

@@ -21,6 +21,9 @@ final class LifeChecks {
     /** Whether the faults since the cluster last settled excuse a reported loss. */
     boolean lossIsAllowed;
 
+    /** Whether a node may ask for its restart, although nothing is lost. */
+    boolean failureIsAllowed;
+
     private final Life life;
     private long losses;
 
@@ -85,7 +88,7 @@ final class LifeChecks {
             }
             for (ShardHost replica : ((EmbeddedNode) instance.node).hosts().values()) {
                 Configuration members = replica.group().status().committedConfiguration();
-                if (members.voters().size() < Math.min(2, names.size())
+                if (members.voters().size() < Math.min(life.usesVolumes ? 3 : 2, names.size())
                         || !members.members().stream()
                                 .allMatch(member -> isRunning(replica.group().groupId(), member))) {
                     return instance + " has group " + replica.group().groupId() + " with " + members;

@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.simulation.life;
 
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.LoggerContext;
@@ -65,6 +67,50 @@ class LifeSimulationTest {
     @Test
     void findsAnUnreportedLoss() {
         assertFound(Life.Bug.DISK_GOES_BACK, Episode.CRASH, Counters.LOST_WRITE);
+    }
+
+    @Test
+    void continuesAfterAMajorityOfNamedInstancesHasReturnedEmpty() {
+        assertSettles(life -> life.namesMachines, 3, life -> {
+            life.allowLoss();
+            life.all().subList(1, 3).forEach(instance -> life.restart(instance, false));
+        });
+    }
+
+    @Test
+    void continuesAfterAllInstancesHaveCrashedDuringTheFinalBackup() {
+        assertSettles(life -> true, 2, life -> {
+            life.all().forEach(Instance::stop);
+            life.awaitClosely(() -> life.database.values("upload").get(0).endsWith("-final"));
+            life.checks.failureIsAllowed = true;
+            life.all().forEach(instance -> life.restart(instance, true));
+        });
+    }
+
+    @Test
+    void anInstanceThatHasCrashedRightAfterJoiningJoinsAgainAfterItsRemoval() {
+        assertSettles(life -> true, 1, life -> {
+            Instance added = life.startSome(1).get(0);
+            life.settle();
+            added.end();
+            life.settle();
+            life.restart(added, true);
+        });
+    }
+
+    /** Runs a script on two settled clusters with the wanted settings. */
+    private static void assertSettles(Predicate<Life> wanted, int instances, Consumer<Life> script) {
+        LongStream.range(0, 1_000)
+                .mapToObj(seed -> new Life(seed, Life.Bug.NONE, false))
+                .filter(wanted)
+                .limit(2)
+                .forEach(life -> assertThat(life.run(() -> {
+                            life.startSome(instances);
+                            life.settle();
+                            script.accept(life);
+                            life.settle();
+                        }))
+                        .isNull());
     }
 
     private static void assertFound(Life.Bug bug, Episode episode, String violation) {
