@@ -1,26 +1,9 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.embedded.internal.node.base.MajorityClock;
-import io.elastickv.embedded.internal.node.base.EventDispatcher;
-import io.elastickv.embedded.internal.node.base.Callbacks;
-import io.elastickv.embedded.internal.node.base.NodeThreads;
-import io.elastickv.api.CallMetrics;
-import io.elastickv.embedded.internal.node.base.JumpFilteringClock;
-import io.elastickv.api.ClusterEvent;
-import io.elastickv.embedded.internal.node.base.SteadyClock;
-import io.elastickv.embedded.internal.node.base.InterruptFlag;
-import java.util.List;
-import org.slf4j.Logger;
-import io.elastickv.embedded.internal.node.directory.NodeDisk;
-import java.util.Deque;
-import java.util.function.Function;
-import io.elastickv.embedded.internal.node.base.NodeConfig;
-import io.elastickv.embedded.internal.transport.Rpc;
-import java.util.function.Consumer;
-import java.util.ArrayDeque;
-import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.api.Backups;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.CallMetrics;
+import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.Codec;
 import io.elastickv.api.Coordination;
 import io.elastickv.api.DistributedMap;
@@ -34,9 +17,26 @@ import io.elastickv.api.NodeStatistics;
 import io.elastickv.api.PartitionedMap;
 import io.elastickv.api.Topic;
 import io.elastickv.api.Watch;
+import io.elastickv.embedded.internal.node.base.Callbacks;
+import io.elastickv.embedded.internal.node.base.EventDispatcher;
+import io.elastickv.embedded.internal.node.base.InterruptFlag;
+import io.elastickv.embedded.internal.node.base.JumpFilteringClock;
+import io.elastickv.embedded.internal.node.base.MajorityClock;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
+import io.elastickv.embedded.internal.node.base.SteadyClock;
+import io.elastickv.embedded.internal.node.directory.NodeDisk;
+import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.shared.KeyEviction;
 import io.elastickv.embedded.internal.shared.MessageBus;
 import io.elastickv.embedded.internal.shared.NodeInternals;
+import io.elastickv.embedded.internal.transport.Rpc;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.slf4j.Logger;
 
 /**
  * Assembles, starts and stops the parts of a node that do not depend on the replication engine; see {@link Lifecycle}.
@@ -68,7 +68,8 @@ public abstract class AbstractNode
         this.threads = new NodeThreads(config.environment(), config.name(), this::isIdle);
         this.callbacks = new Callbacks(config, threads);
         this.events = new EventDispatcher(callbacks.executor());
-        this.steady = new SteadyClock(config.wallMillis(), config.environment()::nanoTime);
+        this.steady = config.environment()
+                .adapt(SteadyClock.class, new SteadyClock(config.wallMillis(), config.environment()::nanoTime));
         this.clock = new MajorityClock(new JumpFilteringClock(config.wallMillis(), steady), steady);
     }
 

@@ -146,7 +146,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
                 shards,
                 membership.changes(),
                 threads.readers(),
-                SlotMoves.Sizes.DEFAULTS,
+                config.environment().adapt(SlotMoves.Sizes.class, SlotMoves.Sizes.DEFAULTS),
                 version);
         this.departure = new Departure(peers, groups, channel.rpc(), control);
         this.entry = new ClusterEntry(context, membership);

@@ -95,10 +95,12 @@ final class HistoryKeeper {
         return watched;
     }
 
-    private static List<List<Watched>> watchedShardsOfEachNode() {
+    /** Ignores the nodes of other environments, because each simulated process has its own memory. */
+    private List<List<Watched>> watchedShardsOfEachNode() {
         synchronized (IN_THIS_JVM) {
             IN_THIS_JVM.removeIf(keeper -> keeper.store.hasEnded());
             return IN_THIS_JVM.stream()
+                    .filter(keeper -> keeper.environment.equals(environment))
                     .map(HistoryKeeper::watchedShards)
                     .filter(shards -> !shards.isEmpty())
                     .toList();

@@ -34,6 +34,7 @@ import io.elastickv.embedded.internal.queue.NodeQueues;
 import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.set.Sets;
+import io.elastickv.embedded.internal.shard.session.SessionLimits;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.embedded.internal.topic.NodeMessages;
 import io.elastickv.embedded.internal.transaction.CallExecutor;
@@ -62,6 +63,9 @@ import org.jspecify.annotations.Nullable;
 public final class NodeServices {
     private static final long EXPORT_EXPIRY_MILLIS = 1_000;
 
+    /** The executors for the bodies of transactions and functions, and for the handlers of queue listeners. */
+    public record ApplicationThreads(Executor bodies, Executor handlers) {}
+
     final NodeCoordination coordination;
     final Functions functions;
     final NodeInternals internals;
@@ -85,13 +89,15 @@ public final class NodeServices {
     public NodeServices(ServiceContext context) {
         NodeConfig config = context.config();
         Callbacks callbacks = context.callbacks();
+        ApplicationThreads application = config.environment()
+                .adapt(ApplicationThreads.class, new ApplicationThreads(callbacks.functions(), callbacks.executor()));
         String self = config.name();
         this.context = context;
         this.coordinators = new Coordinators(config.wallMillis());
         Store plain = new Store(
                 context.router(), callbacks.completing(), config.calls().requestTimeout());
         Transactions transactions =
-                new Transactions(plain, coordinators, context.threads().callbacks(), callbacks.functions());
+                new Transactions(plain, coordinators, context.threads().callbacks(), application.bodies());
         CallExecutor executor = transactions.executor();
         this.store = plain.with(transactions);
         Executor threads = callbacks.own();
@@ -111,19 +117,19 @@ public final class NodeServices {
         this.polls = new ChangePolls(background, callbacks.listening(), context.clusterId());
         this.messages = new NodeMessages(self, store, polls, context.rpc(), threads, callbacks.listening());
         this.maps = new MapServices(
-                polls, backups, executor, new SizeBounds(self, background), threads, callbacks.functions());
+                polls, backups, executor, new SizeBounds(self, background), threads, application.bodies());
         this.coordination = new NodeCoordination(
                 self,
                 store,
                 context.threads().callbacks(),
                 key -> watch(key, true).on(threads));
         NodeFunctions nodeFunctions = new NodeFunctions(
-                self, store, context.router(), functionPeers(context.rpc()), executor, callbacks.functions());
+                self, store, context.router(), functionPeers(context.rpc()), executor, application.bodies());
         context.rpc().register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());
         this.functions = nodeFunctions;
         this.sets = new Sets(store, nodeFunctions);
         this.internals = new StoreInternals(store, nodeFunctions);
-        this.queues = new NodeQueues(store, nodeFunctions, callbacks.functions(), callbacks.executor());
+        this.queues = new NodeQueues(store, nodeFunctions, callbacks.functions(), application.handlers());
         this.inventory = new Inventory(
                 store,
                 context.rpc(),
@@ -220,7 +226,8 @@ public final class NodeServices {
         Collection<? extends LocalShard> shards = context.shards().values();
         new Evictor(shards, threads.readers(), wallMillis, context.config().environment()::nanoTime)
                 .begin(threads, open);
-        new SessionKeeper(shards, context.version(), Replica::clockMillis).begin(threads);
+        SessionLimits limits = context.config().environment().adapt(SessionLimits.class, SessionLimits.DEFAULTS);
+        new SessionKeeper(limits, shards, context.version(), Replica::clockMillis).begin(threads);
         context.callbacks().begin(threads);
         statistics.begin();
         PageSweeper sweeper = new PageSweeper(store, threads.readers());

@@ -31,6 +31,7 @@ import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogStats;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.shard.SplitHost;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
 import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.diagnostics.RaftDiagnostics;
@@ -115,7 +116,8 @@ public final class NodeStorage implements AutoCloseable {
                         self,
                         hosts,
                         members,
-                        RunningReplicas.by(router, leaders::replicaGone),
+                        router,
+                        leaders::replicaGone,
                         this::show,
                         context.peers()::others,
                         environment::nanoTime),
@@ -135,7 +137,7 @@ public final class NodeStorage implements AutoCloseable {
                                 threads,
                                 checkpoints,
                                 router.gate()),
-                        splitOffs),
+                        environment.adapt(SplitHost.class, splitOffs)),
                 checkpoints::require,
                 splitOffs,
                 new LocalReplicas.Workers(threads.readers(), threads.background(), threads.splits()),

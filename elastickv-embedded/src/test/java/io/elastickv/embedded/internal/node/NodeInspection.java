@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.lock.NodeCoordination;
 import io.elastickv.embedded.internal.node.directory.HeldReplicas;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.replica.LocalShard;
@@ -17,10 +18,13 @@ import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.placement.plan.model.RelievedKey;
+import io.elastickv.embedded.internal.queue.NodeQueues;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.core.model.Role;
+import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
+import io.elastickv.embedded.internal.set.Sets;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -280,5 +284,36 @@ public final class NodeInspection {
     /** Returns the node's copy of the catalog. */
     public static CatalogState catalog(EmbeddedNode node) {
         return node.placement().catalog().state();
+    }
+
+    public static Router router(EmbeddedNode node) {
+        return node.router();
+    }
+
+    public static NodeServices services(EmbeddedNode node) {
+        return node.services();
+    }
+
+    public static NodeCoordination coordination(EmbeddedNode node) {
+        return node.services().coordination;
+    }
+
+    public static NodeQueues queues(EmbeddedNode node) {
+        return node.services().queues;
+    }
+
+    public static Sets sets(EmbeddedNode node) {
+        return node.services().sets;
+    }
+
+    /** Returns the shards that a split has created on the node, but whose local replica is not durable yet. */
+    public static Set<Integer> unsettledChildren(EmbeddedNode node) {
+        Set<Integer> unsettled = new TreeSet<>();
+        node.storage().splitOffs().waiting().forEach(handed -> unsettled.add(handed.shard()));
+        node.storage().splitOffs().unsafe().forEach(handed -> unsettled.add(handed.shard()));
+        node.hosts()
+                .values()
+                .forEach(host -> unsettled.addAll(host.stateMachine().unsafeChildren()));
+        return unsettled;
     }
 }

@@ -111,6 +111,15 @@ public class Environment {
         TimeUnit.MILLISECONDS.sleep(millis);
     }
 
+    /**
+     * Returns the part that a node uses in place of the given one. A real process returns {@code part} itself. The
+     * simulation observes the part, lowers its limits, or adds faults. Called only while a node or a replica is
+     * assembled.
+     */
+    public <T> T adapt(Class<T> type, T part) {
+        return part;
+    }
+
     /** Sleeps between two polls. Returns false if the thread is interrupted, and leaves the interrupt flag set. */
     public final boolean pause(long millis) {
         try {

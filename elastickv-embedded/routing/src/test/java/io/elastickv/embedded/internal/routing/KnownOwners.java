@@ -8,8 +8,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a simulated node or client knows about which shard owns each slot. The knowledge is kept in a {@link RouteBook},
- * as in a real node.
+ * What a simulated client knows about which shard owns each slot. The knowledge is kept in a {@link RouteBook}, as in a
+ * real node.
  */
 public final class KnownOwners {
 
@@ -52,10 +52,5 @@ public final class KnownOwners {
     /** Returns the shard that owns {@code slot}. */
     public int owner(int slot) {
         return table().ofSlot(slot).id();
-    }
-
-    /** Returns the ownership claim for {@code slot} that this node passes on to others. */
-    public Claim claim(int slot) {
-        return table().runOf(slot).claim();
     }
 }

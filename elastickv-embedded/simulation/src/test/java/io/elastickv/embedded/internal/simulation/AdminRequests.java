@@ -27,7 +27,7 @@ final class AdminRequests {
     void begin() {
         simulation.time.after(1 + random.nextLong(2 * simulation.scenario.adminRequestNanos), () -> {
             if (!simulation.healed) {
-                Placement placement = randomDriver();
+                DriverProbe placement = randomDriver();
                 if (placement != null && !simulation.catalog().shards().isEmpty()) {
                     placement.ask(next(simulation.catalog()));
                 }
@@ -36,13 +36,13 @@ final class AdminRequests {
         });
     }
 
-    private @Nullable Placement randomDriver() {
-        List<Placement> drivers = new ArrayList<>();
+    private @Nullable DriverProbe randomDriver() {
+        List<DriverProbe> drivers = new ArrayList<>();
         for (Node node : simulation.nodes) {
             SimProcess process = node.process();
-            ElasticHost host = process == null ? null : process.elastic;
-            if (host != null && host.stack.drives()) {
-                drivers.add(host.placement);
+            RealNode host = process == null ? null : process.real;
+            if (host != null && host.driver.drives()) {
+                drivers.add(host.driver);
             }
         }
         return drivers.isEmpty() ? null : drivers.get(random.nextInt(drivers.size()));
@@ -95,7 +95,7 @@ final class AdminRequests {
      * calls this method repeatedly after the last fault.
      */
     void end() {
-        Placement placement = randomDriver();
+        DriverProbe placement = randomDriver();
         if (placement != null) {
             boolean allStay = simulation.catalog().nodes().values().stream()
                     .noneMatch(node -> node.lifecycle() == NodeState.Lifecycle.DRAINING);

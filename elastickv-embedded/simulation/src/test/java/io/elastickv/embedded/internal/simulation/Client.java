@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.simulation;
 
 import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.node.NodeStack;
 import io.elastickv.embedded.internal.routing.KnownOwners;
 import io.elastickv.embedded.internal.simulation.Call.Kind;
 import java.util.ArrayDeque;
@@ -48,7 +47,7 @@ final class Client {
         this.number = number;
         this.random = random;
         this.end = simulation.scenario.nodes + number;
-        owners = simulation.scenario.elastic ? new KnownOwners(NodeStack.firstClaims(simulation.layout())) : null;
+        owners = simulation.scenario.elastic ? new KnownOwners(simulation.firstClaims()) : null;
     }
 
     Lane addLane(int onlyNode) {

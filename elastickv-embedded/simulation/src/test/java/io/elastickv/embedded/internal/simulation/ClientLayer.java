@@ -10,6 +10,7 @@ import io.elastickv.api.PartitionedMap;
 import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.client.CallbackBatcher;
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.function.NodeFunctions;
 import io.elastickv.embedded.internal.hidden.PageSweeper;
@@ -21,8 +22,11 @@ import io.elastickv.embedded.internal.map.MapServices;
 import io.elastickv.embedded.internal.map.SizeBounds;
 import io.elastickv.embedded.internal.map.StoreMap;
 import io.elastickv.embedded.internal.map.StorePartitionedMap;
+import io.elastickv.embedded.internal.node.EmbeddedNode;
+import io.elastickv.embedded.internal.node.NodeInspection;
 import io.elastickv.embedded.internal.queue.NodeQueues;
 import io.elastickv.embedded.internal.raft.core.model.Role;
+import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.set.Sets;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.NodeInternals;
@@ -35,16 +39,22 @@ import io.elastickv.embedded.internal.transport.RpcHandler;
 import io.elastickv.embedded.internal.watch.ChangePolls;
 import io.elastickv.embedded.internal.watch.Decoder;
 import io.elastickv.embedded.internal.watch.KeyWatch;
-import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
-/** The production client layer of one simulated process. The services are assembled as in {@code NodeServices}. */
+/**
+ * The production client layer of one simulated process. The services are those of the {@link RealNode}. With fixed
+ * shards, there is no node, and the services are assembled as in {@code NodeServices}.
+ */
 final class ClientLayer {
 
     final SimProcess process;
     final ProcessScheduler scheduler;
-    final ProcessRouting routing;
+    /** Null if the process runs a production node. */
+    final @Nullable ProcessRouting routing;
+
+    final Router router;
     final Store store;
     final Functions functions;
     final NodeInternals internals;
@@ -63,17 +73,38 @@ final class ClientLayer {
     private final MapServices maps;
     private final CallbackBatcher subscribers;
 
-    ClientLayer(SimProcess process, ServiceRun run, SplittableRandom random) {
+    ClientLayer(SimProcess process, EmbeddedNode node) {
         this.process = process;
-        scheduler = new ProcessScheduler(process, run.threads, random);
+        scheduler = process.scheduler;
+        router = NodeInspection.router(node);
+        store = NodeInspection.services(node).store();
+        functions = node.functions();
+        internals = node.internals();
+        coordination = NodeInspection.coordination(node);
+        queues = NodeInspection.queues(node);
+        sets = NodeInspection.sets(node);
+        messages = (NodeMessages) node.messages();
+        routing = null;
+        coordinators = null;
+        polls = null;
+        resolver = null;
+        sweeper = null;
+        maps = null;
+        subscribers = null;
+    }
+
+    ClientLayer(SimProcess process, ServiceRun run) {
+        this.process = process;
+        scheduler = process.scheduler;
         routing = new ProcessRouting(process, scheduler);
+        router = routing.router;
         String self = process.node.name;
         Executor callbacks = scheduler::execute;
         Executor threads = run.plan.blockingBodies ? scheduler::executeBlocking : callbacks;
         Executor bodies = run.plan.slowBodies ? scheduler.slow(threads) : threads;
 
         coordinators = new Coordinators(process.node::wallMillis);
-        Store plain = new Store(routing.router, new CallbackBatcher(callbacks), run.plan.timeout);
+        Store plain = new Store(router, new CallbackBatcher(callbacks), run.plan.timeout);
         Transactions transactions = new Transactions(plain, coordinators, scheduler::executeBlocking, bodies);
         store = plain.with(transactions);
         resolver = new Resolver(store);
@@ -89,12 +120,10 @@ final class ClientLayer {
                 bodies);
         coordination = new NodeCoordination(self, store, callbacks, key -> watch(key, true));
         NodeFunctions nodeFunctions =
-                new NodeFunctions(self, store, routing.router, new FunctionPeers(), transactions.executor(), bodies);
+                new NodeFunctions(self, store, router, new FunctionPeers(), transactions.executor(), bodies);
         routing.register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());
         functions = nodeFunctions;
-        // The application's executor is sometimes busy for longer than a visibility timeout.
-        Executor handlers = task -> scheduler.schedule(
-                random.nextInt(12) == 0 ? random.nextLong(3_000 * MILLI) : 1, () -> scheduler.executeBlocking(task));
+        Executor handlers = scheduler.busy(scheduler::executeBlocking);
         queues = new NodeQueues(store, nodeFunctions, callbacks, handlers);
         internals = new StoreInternals(store, nodeFunctions);
         sets = new Sets(store, nodeFunctions);
@@ -133,15 +162,35 @@ final class ClientLayer {
         }
     }
 
-    /** Opens the router and starts the periodic tasks. */
+    /**
+     * Opens the router and starts the periodic tasks. The arguments are the times at which the process learns that a
+     * cluster version is active.
+     */
     void start(long thirdVersionNanos, long fourthVersionNanos) {
-        routing.start(thirdVersionNanos, fourthVersionNanos);
+        router.activated(ClusterVersion.SECOND);
+        if (thirdVersionNanos < fourthVersionNanos) {
+            activateAt(thirdVersionNanos, ClusterVersion.THIRD);
+        }
+        activateAt(fourthVersionNanos, ClusterVersion.FOURTH);
+        if (routing == null) {
+            return;
+        }
+        routing.start();
         scheduler.every(Resolver.PERIOD_MILLIS * MILLI, () -> {
             resolveAbandonedTransactions();
             sweepPages();
         });
         scheduler.every(SessionExpiry.CHECK_MILLIS * MILLI, this::checkLeases);
         scheduler.every(100 * MILLI, subscribers::help);
+    }
+
+    private void activateAt(long nanos, int version) {
+        long delayNanos = nanos - process.simulation.time.now();
+        if (delayNanos <= 0) {
+            router.activated(version);
+        } else {
+            scheduler.schedule(delayNanos, () -> router.activated(version));
+        }
     }
 
     private void resolveAbandonedTransactions() {
@@ -174,21 +223,36 @@ final class ClientLayer {
 
     /** Releases the messages, locks, leaderships and intents of this process. */
     CompletableFuture<Boolean> close() {
+        if (process.real != null) {
+            return CompletableFuture.supplyAsync(
+                    () -> {
+                        NodeInspection.services(process.real.node).close(true);
+                        return true;
+                    },
+                    scheduler::executeBlocking);
+        }
         return queues.closeAsync()
                 .thenCompose(returned -> coordination.closeAsync())
                 .thenCompose(released -> coordinators.close(store).thenApply(ended -> released));
     }
 
     <K, V> DistributedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {
-        return new StoreMap<>(store, maps, new MapFormat<>(name, keys, values));
+        return process.real != null
+                ? process.real.node.map(name, keys, values)
+                : new StoreMap<>(store, maps, new MapFormat<>(name, keys, values));
     }
 
     <P, S, V> PartitionedMap<P, S, V> partitionedMap(
             String name, Codec<P> partitionKeys, Codec<S> sortKeys, Codec<V> values) {
-        return StorePartitionedMap.create(store, maps, name, partitionKeys, sortKeys, values);
+        return process.real != null
+                ? process.real.node.partitionedMap(name, partitionKeys, sortKeys, values)
+                : StorePartitionedMap.create(store, maps, name, partitionKeys, sortKeys, values);
     }
 
     Watch<Bytes, Bytes> watch(Bytes key, boolean exact) {
+        if (process.real != null) {
+            return exact ? process.real.node.watch(key) : process.real.node.watchPrefix(key);
+        }
         return new KeyWatch<>(polls, store, key, exact, Decoder.RAW);
     }
 

@@ -102,7 +102,7 @@ final class HandOverChecks {
                 Replica replica = node.replica(group);
                 if (replica != null
                         && !(keepsMajority(committed(group), victim)
-                                && keepsMajority(replica.group.configuration(), victim))) {
+                                && keepsMajority(replica.core.configuration(), victim))) {
                     return false;
                 }
             }

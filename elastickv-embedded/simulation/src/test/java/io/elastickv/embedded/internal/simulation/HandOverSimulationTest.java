@@ -84,7 +84,7 @@ class HandOverSimulationTest {
         assertThat(figures.operations()).isGreaterThan(100 * figures.seeds());
         Set<Platform.Event> expected = EnumSet.allOf(Platform.Event.class);
         if (figures.seeds() < 200) {
-            expected.remove(Platform.Event.DECLARED_LOST); // Only about one seed in 25 reaches this event.
+            expected.remove(Platform.Event.DECLARED_LOST); // Few seeds reach this event.
         }
         assertThat(figures.platformEvents().keySet()).containsAll(expected);
         assertThat(figures.undecided()).isLessThan(2 + figures.seeds() / 100);

@@ -7,6 +7,8 @@ import ch.qos.logback.classic.turbo.TurboFilter;
 import ch.qos.logback.core.spi.FilterReply;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.QueueMessage;
+import io.elastickv.embedded.internal.simulation.process.VirtualThreads;
+import java.io.UncheckedIOException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -33,6 +35,17 @@ final class LoggedErrors extends TurboFilter {
         ORACLE.set(oracle);
     }
 
+    /** Reports the exceptions that any {@link RealNode} logs from now on. */
+    static void install() {
+        // The initialization of this class has added the filter.
+    }
+
+    private static @Nullable Oracle currentOracle() {
+        return VirtualThreads.currentProcess() instanceof RealNode node && !node.isDead()
+                ? node.process.simulation.oracle
+                : ORACLE.get();
+    }
+
     static void stopReporting() {
         ORACLE.remove();
     }
@@ -45,7 +58,7 @@ final class LoggedErrors extends TurboFilter {
             String format,
             Object @Nullable [] arguments,
             @Nullable Throwable thrown) {
-        Oracle oracle = level.isGreaterOrEqual(Level.WARN) ? ORACLE.get() : null;
+        Oracle oracle = level.isGreaterOrEqual(Level.WARN) ? currentOracle() : null;
         Object last = arguments == null || arguments.length == 0 ? thrown : arguments[arguments.length - 1];
         if (oracle != null && last instanceof Throwable failure && isUnexpected(logger.getName(), failure)) {
             oracle.failed(logger.getName() + " logged \"" + format + "\"", failure);
@@ -58,6 +71,12 @@ final class LoggedErrors extends TurboFilter {
 
     /** The storage components log the disk faults that the simulation injects, so their messages do not count. */
     private static boolean isUnexpected(String logger, Throwable failure) {
+        if (logger.endsWith(".DriverHost")) {
+            return true;
+        }
+        if (logger.endsWith(".NodeThreads")) {
+            return !(failure instanceof UncheckedIOException);
+        }
         return !(failure instanceof ElastickvException || failure instanceof ApplicationError)
                 && Stream.of(".client.", ".routing.", ".Futures", ".EventLoop").anyMatch(logger::contains);
     }

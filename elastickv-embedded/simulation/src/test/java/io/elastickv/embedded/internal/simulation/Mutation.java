@@ -123,12 +123,12 @@ class Mutation {
     }
 
     /** Returns the object through which a process receives the child shard of a split. */
-    SplitHost splitHost(ElasticHost host, SplitHost real) {
+    SplitHost splitHost(RealNode host, SplitHost real) {
         return real;
     }
 
     /** Returns the view of the cluster that the placement driver on {@code host} uses. */
-    Observations observations(ElasticHost host, Observations real) {
+    Observations observations(RealNode host, Observations real) {
         return real;
     }
 

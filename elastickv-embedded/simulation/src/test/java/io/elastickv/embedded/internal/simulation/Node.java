@@ -9,6 +9,8 @@ import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.raft.log.SyncMode;
 import io.elastickv.embedded.internal.simulation.SimulatedDisk.Unsynced;
+import io.elastickv.embedded.internal.simulation.process.MemoryFiles;
+import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -61,12 +63,9 @@ final class Node {
     boolean damaged;
 
     private int boots;
-
-    /** The ID of the node's data directory. */
-    String nodeId;
-
-    /** Whether the data directory has joined the cluster. */
-    private boolean joined;
+    private boolean wiped;
+    /** See {@link ProcessFiles}. */
+    private @Nullable Path memoryFiles;
 
     Node(Simulation simulation, int number, SplittableRandom random) {
         this.simulation = simulation;
@@ -78,7 +77,7 @@ final class Node {
         this.disk.misbehavior = simulation.mutation.misbehavior();
         this.disk.setShortWrites(simulation.scenario.shortWrites);
         this.directory = Path.of("/" + name);
-        this.nodeId = nodeId(number, 0);
+
         makeDirectories();
         this.maxSyncNanos = simulation.scenario.maxSyncNanos;
         this.wallOffsetMillis = random.nextLong(-500, 500);
@@ -89,8 +88,20 @@ final class Node {
         disk.makeDirectory(directory.resolve("checkpoints"));
     }
 
-    static String nodeId(int number, int wipes) {
-        return String.format("%04x%04x%024x", number + 1, wipes, 0);
+    PeerAddress address() {
+        return new PeerAddress("10.0.0." + (number + 1), 7800);
+    }
+
+    /** Returns whether the node forms the cluster instead of joining it. */
+    boolean isFounder() {
+        return number < simulation.scenario.founders && !wiped;
+    }
+
+    Path memoryFiles() {
+        if (memoryFiles == null) {
+            memoryFiles = MemoryFiles.create(null);
+        }
+        return memoryFiles;
     }
 
     Path directory() {
@@ -98,7 +109,7 @@ final class Node {
     }
 
     Path logDirectory() {
-        return directory.resolve("log");
+        return directory.resolve("wal");
     }
 
     Path checkpoints(int group) {
@@ -129,27 +140,8 @@ final class Node {
         if (state != State.DOWN) {
             return;
         }
-        String bootId = name + "-" + boots;
         try {
-            NodeLog log = NodeLog.open(NodeLogOptions.of(logDirectory(), name)
-                    .withFiles(disk)
-                    .withSalts(random::nextLong)
-                    .withBootId(() -> bootId)
-                    .withDurability(simulation.scenario.memory ? SyncMode.MEMORY : SyncMode.FSYNC)
-                    .withSegmentBytes(simulation.scenario.segmentBytes)
-                    .withPreallocateBytes(4096)
-                    .withStepping());
-            SimProcess started = new SimProcess(this, log, random.nextLong(-(1L << 40), 1L << 40), random.split());
-            for (Map.Entry<Integer, String> replica : holds.entrySet()) {
-                started.recover(
-                        replica.getKey(),
-                        replica.getValue(),
-                        simulation.initialConfiguration(replica.getKey(), replica.getValue()));
-            }
-            if (started.elastic != null) {
-                started.elastic.stack.open(joined);
-                joined = true;
-            }
+            SimProcess started = simulation.scenario.elastic ? startRealNode() : startReplicas();
             process = started;
             state = State.UP;
             damaged &= !simulation.scenario.memory; // Opening the log has verified all of it.
@@ -160,6 +152,41 @@ final class Node {
         } catch (LogException | IOException | UncheckedIOException | IllegalStateException e) {
             refused(e);
         }
+    }
+
+    private SimProcess startRealNode() {
+        disk.injectedError = null; // An earlier process's fault excuses no failure of this process.
+        SimProcess started = new SimProcess(this, random.split());
+        try {
+            started.real.startNode();
+            return started;
+        } catch (RuntimeException e) {
+            started.real.end();
+            throw e;
+        }
+    }
+
+    private SimProcess startReplicas() throws IOException {
+        NodeLog log = openLog(NodeLogOptions.of(logDirectory(), name)
+                .withFiles(disk)
+                .withDurability(simulation.scenario.memory ? SyncMode.MEMORY : SyncMode.FSYNC)
+                .withSegmentBytes(simulation.scenario.segmentBytes));
+        SimProcess started = new SimProcess(this, log, random.nextLong(-(1L << 40), 1L << 40), random.split());
+        for (Map.Entry<Integer, String> replica : holds.entrySet()) {
+            started.recover(
+                    replica.getKey(),
+                    replica.getValue(),
+                    simulation.initialConfiguration(replica.getKey(), replica.getValue()));
+        }
+        return started;
+    }
+
+    NodeLog openLog(NodeLogOptions options) {
+        String bootId = name + "-" + boots;
+        return NodeLog.open(options.withSalts(random::nextLong)
+                .withBootId(() -> bootId)
+                .withPreallocateBytes(4096)
+                .withStepping());
     }
 
     private void refused(Exception e) {
@@ -175,6 +202,10 @@ final class Node {
         if (disk.injectedError != null) {
             disk.forgetFault();
             simulation.time.after(random.nextLong(SECOND), this::start);
+        } else if (simulation.scenario.elastic && String.valueOf(message).contains("has no member named " + name)) {
+            // The cluster has removed the node. An operator follows the message's advice, and a platform gives up.
+            state = State.REFUSED;
+            simulation.time.after(1, simulation.platform == null ? this::wipe : () -> simulation.platform.end(this));
         } else if (damaged) {
             state = State.REFUSED;
             simulation.refusals++;
@@ -224,6 +255,8 @@ final class Node {
     void wipe() {
         end();
         disk.wipe();
+        wiped = true;
+        memoryFiles = null;
         makeDirectories();
         if (simulation.mutation.wipedNodesAreNew()) {
             holds.clear();

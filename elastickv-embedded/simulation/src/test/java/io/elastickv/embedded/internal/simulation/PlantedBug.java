@@ -246,7 +246,7 @@ enum PlantedBug {
     /** The child shard of a split starts without its parent's data. */
     CHILDREN_BEGIN_EMPTY(new Elastic() {
         @Override
-        SplitHost splitHost(ElasticHost host, SplitHost real) {
+        SplitHost splitHost(RealNode host, SplitHost real) {
             return (parent, split, child) -> {
                 ShardStateMachine empty = host.machine(
                         split.newShard(), split.newEpoch(), child.ownership().slots());

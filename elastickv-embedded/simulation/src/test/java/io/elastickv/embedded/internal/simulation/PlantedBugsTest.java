@@ -29,12 +29,12 @@ class PlantedBugsTest {
             Map.entry(PlantedBug.THE_LOG_IS_READ_BEFORE_IT_IS_WRITTEN, 132),
             Map.entry(PlantedBug.CHECKPOINTS_WITHOUT_COPY_ON_WRITE, 96),
             Map.entry(PlantedBug.WIPED_NODES_COME_BACK_AS_THEMSELVES, 243),
-            Map.entry(PlantedBug.SESSIONS_ARE_NOT_HANDED_OVER, 87),
-            Map.entry(PlantedBug.DRIVERS_ARE_NOT_FENCED, 11),
-            Map.entry(PlantedBug.TIME_STAYS_BEHIND_IN_A_MERGE, 10),
+            Map.entry(PlantedBug.SESSIONS_ARE_NOT_HANDED_OVER, 8),
+            Map.entry(PlantedBug.DRIVERS_ARE_NOT_FENCED, 132),
+            Map.entry(PlantedBug.TIME_STAYS_BEHIND_IN_A_MERGE, 39),
             Map.entry(PlantedServiceBug.LEASES_EXPIRE_EARLY, 135),
             Map.entry(PlantedServiceBug.READ_ONLY_KEYS_ARE_NOT_VALIDATED, 10),
-            Map.entry(PlantedRangeBug.RANGE_READS_WITHOUT_CONFIRMATION, 13));
+            Map.entry(PlantedRangeBug.RANGE_READS_WITHOUT_CONFIRMATION, 16));
 
     @ParameterizedTest
     @EnumSource

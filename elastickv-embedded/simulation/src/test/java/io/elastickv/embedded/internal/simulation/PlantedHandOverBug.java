@@ -18,7 +18,7 @@ enum PlantedHandOverBug {
     /** The driver overlooks the followers on a stopping node, and releases the node while it still has replicas. */
     A_NODE_IS_RELEASED_WITH_ITS_FOLLOWERS(HandOverChecks.RELEASE, new WrongView() {
         @Override
-        List<ReplicaState> replicas(ElasticHost host, int group, ReplicaSet real) {
+        List<ReplicaState> replicas(RealNode host, int group, ReplicaSet real) {
             return real.replicas().stream()
                     .filter(replica -> group == Catalog.GROUP
                             || replica.node().equals(real.leader())
@@ -30,7 +30,7 @@ enum PlantedHandOverBug {
     /** A replica that is still catching up counts as a voter that stays. */
     LEARNERS_COUNT_AS_STAYING(HandOverChecks.REDUNDANCY, new WrongView() {
         @Override
-        List<ReplicaState> replicas(ElasticHost host, int group, ReplicaSet real) {
+        List<ReplicaState> replicas(RealNode host, int group, ReplicaSet real) {
             return real.replicas().stream()
                     .map(replica -> new ReplicaState(replica.node(), true, replica.caughtUp()))
                     .toList();
@@ -70,15 +70,15 @@ enum PlantedHandOverBug {
         this.mutation = mutation;
     }
 
-    private static boolean isDraining(ElasticHost host, String node) {
-        CatalogNode member = host.stack.catalog().nodes().get(node);
+    private static boolean isDraining(RealNode host, String node) {
+        CatalogNode member = host.catalog().nodes().get(node);
         return member != null && member.lifecycle() == NodeState.Lifecycle.DRAINING;
     }
 
     /** A bug that changes what the placement driver sees. */
     private static class WrongView extends Mutation {
 
-        List<ReplicaState> replicas(ElasticHost host, int group, ReplicaSet real) {
+        List<ReplicaState> replicas(RealNode host, int group, ReplicaSet real) {
             return real.replicas();
         }
 
@@ -87,7 +87,7 @@ enum PlantedHandOverBug {
         }
 
         @Override
-        Observations observations(ElasticHost host, Observations real) {
+        Observations observations(RealNode host, Observations real) {
             return new RecordingObservations(real) {
                 @Override
                 public Map<Integer, ReplicaSet> members() {

@@ -3,11 +3,10 @@ package io.elastickv.embedded.internal.simulation;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
-import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
-import io.elastickv.embedded.internal.placement.driver.PlacementRequest;
 import io.elastickv.embedded.internal.placement.plan.HandOverRule;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import java.util.ArrayList;
@@ -22,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Starts, stops and kills disposable nodes, as a container platform does. Every node has a new name and an empty disk.
- * This class also plays the part of each node that asks to join, asks to drain, and ends once it has been released.
+ * The nodes join by themselves, and hand their replicas over when the platform closes them.
  */
 final class Platform {
 
@@ -64,6 +63,7 @@ final class Platform {
     private final Map<Node, Long> listedSince = new HashMap<>();
 
     private int used;
+    private long crashNoticedNanos;
 
     Platform(Simulation simulation, SplittableRandom random) {
         this.simulation = simulation;
@@ -92,6 +92,15 @@ final class Platform {
             left.remove(node.name);
         }
         return left.isEmpty() ? null : "the dead nodes " + left + " are still members";
+    }
+
+    void catalogChanged(CatalogState before, CatalogState after) {
+        checks.catalogChanged(before, after);
+        for (Node node : staying()) {
+            countIf(
+                    before.nodes().containsKey(node.name) && !after.nodes().containsKey(node.name),
+                    Event.DECLARED_LOST);
+        }
     }
 
     private void deployLater() {
@@ -172,6 +181,8 @@ final class Platform {
     private void crash(Node node) {
         if (checks.survivesLossOf(node)) {
             count(Event.CRASHED);
+            Scenario scenario = simulation.scenario;
+            crashNoticedNanos = simulation.time.now() + scenario.electionNanos / 2 + scenario.maxDelayNanos;
             destroy(node);
             start(random.nextInt(2));
         }
@@ -189,17 +200,32 @@ final class Platform {
         }
     }
 
+    /**
+     * Returns actions that postpone removals while a leader may still count on the vote of a crashed node. Such a
+     * removal could leave two voters of which one is dead, and only a meeting place can resolve that.
+     */
+    Actions guard(Actions real) {
+        return new ForwardingActions(real) {
+            @Override
+            public Answer removeReplica(int shard, String node, int leastVoters) {
+                return simulation.time.now() < crashNoticedNanos
+                        ? Answer.later("a node has just crashed")
+                        : super.removeReplica(shard, node, leastVoters);
+            }
+        };
+    }
+
     private void destroy(Node node) {
         node.destroy();
         simulation.present.remove(node);
     }
 
-    /** Repeats the node's request to join or to drain, until the node sees that the catalog no longer lists it. */
+    /** Follows the node until it has closed, or until it sees that the catalog no longer lists it. */
     private void watch(Node node) {
         simulation.time.after(50 * MILLI + random.nextLong(200 * MILLI), () -> {
             SimProcess process = node.process();
-            if (process != null && process.isRunning() && process.elastic != null) {
-                step(node, process.elastic);
+            if (process != null && process.isRunning() && process.real != null) {
+                step(node, process.real);
             }
             if (staying().isEmpty() && used < MACHINES) {
                 create();
@@ -210,55 +236,48 @@ final class Platform {
         });
     }
 
-    private void step(Node node, ElasticHost host) {
-        CatalogState catalog = host.stack.catalog();
-        CatalogNode self = catalog.nodes().get(node.name);
+    private void step(Node node, RealNode host) {
+        CatalogState catalog = host.catalog();
+        boolean isListed = catalog.nodes().containsKey(node.name);
         Long listed = listedSince.get(node);
-        if (self == null && listed == null) {
-            ask(
-                    host,
-                    new PlacementRequest.Join(
-                            node.name,
-                            "10.0.0." + (node.number + 1),
-                            7800,
-                            node.nodeId,
-                            "",
-                            ClusterVersion.CURRENT,
-                            false));
-        } else if (listed == null) {
-            listedSince.put(node, catalog.revision());
-            count(Event.JOINED);
-        } else if (self == null && catalog.revision() > listed) {
-            end(node, catalog);
-        } else if (self != null
-                && stoppingSince.containsKey(node)
-                && self.lifecycle() != NodeState.Lifecycle.DRAINING) {
-            ask(host, new PlacementRequest.Drain(node.name));
+        if (listed == null) {
+            if (isListed) {
+                listedSince.put(node, catalog.revision());
+                count(Event.JOINED);
+            }
+        } else if (isListed && stoppingSince.containsKey(node) && host.claim(0) != null) {
+            host.closeNode(() -> closed(node, host));
+        } else if (!isListed && catalog.revision() > listed && !isMember(node) && !host.isClosing()) {
+            end(node);
         }
     }
 
-    private void end(Node node, CatalogState catalog) {
+    private void closed(Node node, RealNode host) {
+        if (!host.catalog().nodes().containsKey(node.name)) {
+            end(node);
+        } else if (node.disk.injectedError != null) {
+            node.restartAfterFault();
+        } else {
+            simulation.oracle.violated(HandOverChecks.RELEASE, node.name + " closed before the cluster released it");
+        }
+    }
+
+    private boolean isMember(Node node) {
+        return simulation.catalog().nodes().containsKey(node.name);
+    }
+
+    /** Destroys a node that the cluster has removed. */
+    void end(Node node) {
         destroy(node);
         Long since = stoppingSince.get(node);
         if (since == null) {
-            count(Event.DECLARED_LOST);
+
             start(1);
         } else {
             count(Event.RELEASED);
-            countIf(catalog.nodes().size() == 1, Event.SHRANK_TO_ONE_NODE);
+            countIf(simulation.catalog().nodes().size() == 1, Event.SHRANK_TO_ONE_NODE);
             stopNanos.add(simulation.time.now() - since);
         }
-    }
-
-    private void ask(ElasticHost from, PlacementRequest request) {
-        String leader = from.stack.leader(Catalog.GROUP);
-        Node to = leader == null ? from.process.node : simulation.node(leader);
-        simulation.network.call(from.process.node.number, to.number, () -> {
-            SimProcess there = to.process();
-            if (there != null && there.elastic != null && there.elastic.stack.drives()) {
-                there.elastic.placement.ask(request);
-            }
-        });
     }
 
     /** Returns the nodes that have not been told to stop, oldest first. */

@@ -3,9 +3,7 @@ package io.elastickv.embedded.internal.simulation;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
-import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
-import io.elastickv.embedded.internal.node.NodeStack;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
@@ -48,31 +46,16 @@ final class ProcessRouting implements SimulatedRouters.Transport {
         this.router = SimulatedRouters.create(process.node.name, this, scheduler);
     }
 
-    /** Opens the router. The arguments are the times at which the process learns that a cluster version is active. */
-    void start(long thirdVersionNanos, long fourthVersionNanos) {
-        router.activated(ClusterVersion.SECOND);
-        if (thirdVersionNanos < fourthVersionNanos) {
-            activateAt(thirdVersionNanos, ClusterVersion.THIRD);
-        }
-        activateAt(fourthVersionNanos, ClusterVersion.FOURTH);
+    /** Opens the router. */
+    void start() {
         router.open(firstClaims(), shard -> process.loop());
         router.onChange(table -> scheduler.execute(this::learnLocalLeaders));
         scheduler.every(EXPIRY_NANOS, () -> router.expireWaiting(process.nanos(), () -> "no problem is known"));
         scheduler.every(STATUS_NANOS, this::announceLeaderships);
     }
 
-    private void activateAt(long nanos, int version) {
-        if (nanos <= simulation.time.now()) {
-            router.activated(version);
-        } else {
-            scheduler.schedule(nanos - simulation.time.now(), () -> router.activated(version));
-        }
-    }
-
     private List<Claim> firstClaims() {
-        if (simulation.scenario.elastic) {
-            return NodeStack.firstClaims(simulation.layout());
-        }
+
         return IntStream.range(0, simulation.scenario.groups)
                 .mapToObj(group ->
                         new Claim(group, 1, simulation.scenario.slotsOf(group).ranges(), simulation.nodeNames))

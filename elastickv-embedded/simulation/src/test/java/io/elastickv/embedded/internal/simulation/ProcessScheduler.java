@@ -29,7 +29,7 @@ final class ProcessScheduler implements Scheduler {
 
     /** Runs a task that may block after a short delay. */
     void executeBlocking(Runnable task) {
-        execute(() -> threads.start(task));
+        execute(process.real == null ? () -> threads.start(task) : task);
     }
 
     /** Returns an executor for which tasks often wait for as long as several commits take, as in a busy thread pool. */
@@ -38,6 +38,12 @@ final class ProcessScheduler implements Scheduler {
         long mostNanos = 8 * (scenario.maxDelayNanos + scenario.maxSyncNanos);
         return task ->
                 process.after(random.nextBoolean() ? random.nextLong(mostNanos) : 0, () -> executor.execute(task));
+    }
+
+    /** Returns an executor that is sometimes busy for longer than the visibility timeout of a queue. */
+    Executor busy(Executor executor) {
+        return task ->
+                schedule(random.nextInt(12) == 0 ? random.nextLong(3_000 * MILLI) : 1, () -> executor.execute(task));
     }
 
     /** Runs a task that must not block at regular intervals, until the process ends. */

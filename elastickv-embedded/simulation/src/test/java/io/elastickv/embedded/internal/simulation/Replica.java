@@ -12,6 +12,8 @@ import io.elastickv.embedded.internal.command.query.RangePage;
 import io.elastickv.embedded.internal.command.query.RangeQuery;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
+import io.elastickv.embedded.internal.node.replica.NodeParts;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.node.replica.ShardRecovery;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
@@ -44,7 +46,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A replica that is assembled as in a real node, and reports its actions to the {@link Oracle}. */
+/** A replica of a fixed shard or of a {@link RealNode}, which reports its actions to the {@link Oracle}. */
 final class Replica implements StateMachine, GroupListener {
 
     static final StorageOptions STORAGE = new StorageOptions(16, 16, 4, 1024);
@@ -54,7 +56,7 @@ final class Replica implements StateMachine, GroupListener {
 
     final SimProcess process;
     final int groupId;
-    final String member;
+    String member;
     final CheckpointDirectory directory;
     /** The store of a fixed shard, or null in elastic scenarios. */
     final @Nullable ShardStore store;
@@ -62,15 +64,18 @@ final class Replica implements StateMachine, GroupListener {
     final ShardStateMachine machine;
     final ShardCheckpoints checkpoints;
     final RaftCore core;
-    final ReplicaGroup group;
-    final ShardEndpoint endpoint;
+    ReplicaGroup group;
+    ShardEndpoint endpoint;
     private final Simulation simulation;
+    /** The parts of the production node, or null for a fixed shard. */
+    private final NodeParts.@Nullable Ports real;
 
     Replica(SimProcess process, int groupId, String member, Configuration initial, CheckpointDirectory directory) {
         this.process = process;
         this.groupId = groupId;
         this.member = member;
         this.directory = directory;
+        this.real = null;
         this.simulation = process.simulation;
         Scenario scenario = simulation.scenario;
         Mutation mutation = simulation.mutation;
@@ -113,56 +118,40 @@ final class Replica implements StateMachine, GroupListener {
         endpoint = new ShardEndpoint(group, machine, process.loop());
     }
 
-    /** Creates a replica from the parts that the production shard factory has created and recovered. */
-    Replica(
-            SimProcess process,
-            int groupId,
-            String member,
-            Configuration initial,
-            CheckpointDirectory directory,
-            ShardStateMachine machine,
-            ShardCheckpoints checkpoints,
-            ShardRecovery.Recovered recovered,
-            String preferredLeader) {
+    /** Observes a replica that a production node is assembling. {@link #attach} must follow. */
+    Replica(SimProcess process, NodeParts.Ports real) {
         this.process = process;
-        this.groupId = groupId;
-        this.member = member;
-        this.directory = directory;
         this.simulation = process.simulation;
-        this.store = null;
-        this.machine = machine;
-        this.checkpoints = checkpoints;
-        Mutation mutation = simulation.mutation;
-        core = mutation.core(
-                simulation.scenario.raftConfig(member),
-                mutation.restored(this, recovered.restored(), initial),
-                process.nanos(),
-                process.node.wallMillis(),
-                simulation.random.split());
-        group = new ReplicaGroup(
-                process.loop(),
-                core,
-                process.log.group(groupId),
-                new Transport(),
-                this,
-                snapshots(),
-                this,
-                preferredLeader,
-                recovered.start());
-        configure();
-        endpoint = new ShardEndpoint(group, machine, process::background);
+        this.real = real;
+        store = null;
+        machine = (ShardStateMachine) real.machine();
+        checkpoints = (ShardCheckpoints) real.snapshots();
+        groupId = machine.shardId();
+        directory = checkpoints.directory();
+        core = real.core();
+    }
+
+    /** Returns the parts that put this observer between the group and the production node. */
+    NodeParts.Ports ports() {
+        return new NodeParts.Ports(core, new Transport(), this, snapshots(), this);
+    }
+
+    void attach(ShardHost host) {
+        member = host.member();
+        group = host.group();
+        endpoint = host.endpoint();
     }
 
     private GroupSnapshots snapshots() {
-        GroupSnapshots real = simulation.mutation.snapshots(this, checkpoints);
+        GroupSnapshots used = simulation.mutation.snapshots(this, checkpoints);
         if (process.slowDisk == null) {
-            return real;
+            return used;
         }
         // The simulated store writes bucket files, which the node would forever try to replace with a database.
         return (GroupSnapshots) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {GroupSnapshots.class}, (proxy, method, arguments) -> {
                     try {
-                        return method.getName().equals("areOutdated") ? false : method.invoke(real, arguments);
+                        return method.getName().equals("areOutdated") ? false : method.invoke(used, arguments);
                     } catch (InvocationTargetException e) {
                         throw e.getCause();
                     }
@@ -201,7 +190,13 @@ final class Replica implements StateMachine, GroupListener {
     private boolean transmit(String peer, int ofGroup, RaftMessage message, boolean bulk) {
         RaftMessage sent = simulation.mutation.sent(this, peer, message);
         simulation.oracle.sent(ofGroup, member, peer, sent);
-        return simulation.sendToReplica(this, peer, sent, bulk);
+        if (real == null) {
+            return simulation.sendToReplica(this, peer, sent, bulk);
+        } else if (bulk) {
+            return real.transport().sendBulk(peer, ofGroup, sent);
+        }
+        real.transport().send(peer, ofGroup, sent);
+        return true;
     }
 
     void count() {
@@ -377,24 +372,26 @@ final class Replica implements StateMachine, GroupListener {
                 simulation.services.elected(this);
             }
         }
-        if (process.client != null) {
+        if (real != null) {
+            real.listener().leaderChanged(ofGroup, term, leader);
+        } else if (process.client != null) {
             process.client.routing.leaderChanged(groupId, term, leader);
-        }
-        if (process.elastic != null) {
-            process.elastic.stack.leads(groupId, term, leader);
         }
     }
 
     @Override
     public void configurationChanged(int ofGroup, Configuration committed) {
-        if (process.elastic != null) {
-            process.elastic.stack.committed(ofGroup, committed);
+        if (real != null) {
+            real.listener().configurationChanged(ofGroup, committed);
         }
     }
 
     @Override
     public void failed(int ofGroup, String reason, Throwable cause) {
         process.replicaFailed(this, reason, cause);
+        if (real != null) {
+            real.listener().failed(ofGroup, reason, cause);
+        }
     }
 
     @Override

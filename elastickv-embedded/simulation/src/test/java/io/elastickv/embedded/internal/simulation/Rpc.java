@@ -35,12 +35,7 @@ final class Rpc implements Responder {
         rpc.send(() -> {
             SimProcess process = callee.process();
             if (process != null) {
-                process.after(1, () -> {
-                    rpc.handle(process.handlers.get(method), from, sent);
-                    if (process.elastic != null) {
-                        process.wakeUp();
-                    }
-                });
+                process.after(1, () -> rpc.handle(process.handlers.get(method), from, sent));
             }
         });
         caller.after(timeoutNanos, () -> rpc.end(() -> callback.failure(RpcFailure.NO_ANSWER)));

@@ -132,6 +132,9 @@ final class ServiceCall {
     }
 
     private void failed(Throwable failure) {
+        if (!client.isAlive()) {
+            return; // The threads of a killed process are unwinding.
+        }
         boolean invalid = failure instanceof InvalidRequestException;
         if (invalid ? !mayBeInvalid : !(failure instanceof ElastickvException)) {
             run.simulation.oracle.failed(this + " threw an unexpected exception", failure);

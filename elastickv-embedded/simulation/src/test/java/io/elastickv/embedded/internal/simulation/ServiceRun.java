@@ -5,6 +5,7 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
 import io.elastickv.embedded.internal.command.CommandCodec;
+import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -100,6 +101,17 @@ final class ServiceRun {
         workloads.forEach(workload -> workload.processStarted(client));
     }
 
+    /** Returns the highest cluster version that the catalog may activate now. By then, all running routers know it. */
+    int versionOfCatalog() {
+        long nanos = simulation.time.now() - (plan.upgradeNanos == 0 ? 0 : plan.upgradeNanos + SECOND + SECOND / 2);
+        if (nanos < 0) {
+            return ClusterVersion.SECOND;
+        }
+        return plan.fourthVersionDelayNanos > 0 && nanos < plan.fourthVersionDelayNanos + SECOND
+                ? ClusterVersion.THIRD
+                : ClusterVersion.CURRENT;
+    }
+
     /** Called when a replica has become the leader of its group. */
     void elected(Replica leader) {
         trace(() -> leader.process.node.name + " leads shard " + leader.groupId);
@@ -191,7 +203,7 @@ final class ServiceRun {
 
     private @Nullable String pendingOperation() {
         return clients().stream()
-                .filter(client -> client.routing.router.metrics().pending() > 0)
+                .filter(client -> client.router.metrics().pending() > 0)
                 .map(client -> "the router of " + client + " still has operations in flight")
                 .findFirst()
                 .orElse(null);

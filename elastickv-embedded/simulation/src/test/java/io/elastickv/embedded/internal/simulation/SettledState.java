@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.simulation;
 
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.node.NodeInspection;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
@@ -83,7 +84,7 @@ final class SettledState {
         }
         for (Node node : simulation.present) {
             SimProcess process = node.process();
-            ElasticHost host = process == null ? null : process.elastic;
+            RealNode host = process == null ? null : process.real;
             if (process == null || host == null) {
                 return node.name + " is down";
             }
@@ -93,15 +94,15 @@ final class SettledState {
             // A node that has left the cluster may keep its replicas on disk, because those replicas are never used
             // again.
             boolean isMember = state.nodes().containsKey(node.name);
-            if (isMember && (!host.stack.held().equals(wanted) || !open.equals(wanted))) {
-                return node.name + " holds " + host.stack.held() + ", has open " + open + ", should have " + wanted;
+            if (isMember && (!host.held().equals(wanted) || !open.equals(wanted))) {
+                return node.name + " holds " + host.held() + ", has open " + open + ", should have " + wanted;
             }
-            if (!host.stack.unsettled().isEmpty()) {
+            if (!NodeInspection.unsettledChildren(host.node).isEmpty()) {
                 return node.name + " has child shards that still depend on their parent's log: "
-                        + host.stack.unsettled();
+                        + NodeInspection.unsettledChildren(host.node);
             }
-            if (host.stack.catalog().revision() != state.revision()) {
-                return node.name + " knows revision " + host.stack.catalog().revision() + " of the catalog, not "
+            if (host.catalog().revision() != state.revision()) {
+                return node.name + " knows revision " + host.catalog().revision() + " of the catalog, not "
                         + state.revision();
             }
         }
@@ -117,7 +118,7 @@ final class SettledState {
         Configuration committed = status.committedConfiguration();
         // A run is shorter than the time for which shards keep their surplus replicas after a disposable node joined.
         boolean mayHaveSurplus = simulation.scenario.isDisposable() && group != Catalog.GROUP;
-        if (!leader.group.configuration().equals(committed)
+        if (!leader.core.configuration().equals(committed)
                 || (!mayHaveSurplus && !committed.learners().isEmpty())) {
             return "its members are changing: " + committed;
         }
@@ -138,7 +139,7 @@ final class SettledState {
                 return "two of its members are on one node: " + committed.members();
             }
         }
-        for (PeerProgress progress : leader.group.progress()) {
+        for (PeerProgress progress : leader.core.progress()) {
             if (progress.matchIndex() < status.commitIndex()) {
                 return progress.peer() + " has not caught up";
             }

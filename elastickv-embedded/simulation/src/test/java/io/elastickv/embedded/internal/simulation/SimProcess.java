@@ -26,7 +26,6 @@ import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.memory.MemoryStore;
 import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -37,9 +36,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of a process on a {@link Node}. The process has one event loop, one log, the replicas, and the components
- * that write checkpoints and transfer snapshots. Work that a real node runs on other threads runs here as separate
- * events.
+ * One run of a process on a {@link Node}, with one event loop and one log. Work that a real node runs on other threads
+ * runs here as separate events. If shards split, merge and move, the process runs a {@link RealNode}. With fixed
+ * shards, the process has only the replicas and the components that write checkpoints and transfer snapshots.
  */
 final class SimProcess {
 
@@ -56,13 +55,16 @@ final class SimProcess {
     final SnapshotFetcher fetcher;
     final SnapshotServer server;
     final Checkpointer checkpointer;
-    final NodeLog log;
+    NodeLog log;
 
     /** Null if the scenario has fixed shards. */
-    final @Nullable ElasticHost elastic;
+    final @Nullable RealNode real;
 
     /** Null if the scenario does not use the services. */
-    final @Nullable ClientLayer client;
+    @Nullable
+    ClientLayer client;
+    /** Null if the scenario does not use the services. */
+    final @Nullable ProcessScheduler scheduler;
 
     /** Null if the stores behave like stores in memory. */
     final @Nullable SlowDisk slowDisk;
@@ -88,8 +90,26 @@ final class SimProcess {
     private boolean readPlanned;
     private long tickAtNanos = Long.MAX_VALUE;
     private long nextLoopTickNanos;
-    private long controlFreeNanos;
+    private boolean logFaultSeen;
 
+    /** Creates a process whose production node is not started yet. */
+    SimProcess(Node node, SplittableRandom random) {
+        this.node = node;
+        this.simulation = node.simulation;
+        this.random = random;
+        this.connectionsBreak = random.nextBoolean();
+        slowDisk = newSlowDisk();
+        scheduler = newScheduler();
+        real = new RealNode(this, random.split());
+        nanosOffset = real.nanoTime() - simulation.time.now();
+        loop = null;
+        fetcher = null;
+        pace = null;
+        checkpointer = null;
+        server = null;
+    }
+
+    /** Creates a process for fixed shards. */
     SimProcess(Node node, NodeLog log, long nanosOffset, SplittableRandom random) {
         this.node = node;
         this.simulation = node.simulation;
@@ -98,9 +118,7 @@ final class SimProcess {
         this.random = random;
         this.connectionsBreak = random.nextBoolean();
         this.nextLoopTickNanos = simulation.time.now();
-        slowDisk = simulation.scenario.slowStores && node.number % 2 == 0
-                ? new SlowDisk(random.split(), this::readFromDisk, this::unforeseenRead)
-                : null;
+        slowDisk = newSlowDisk();
         log.onFailure(cause -> failed("the write-ahead log failed: " + cause));
         loop = new SteppedLoop(node.name, log, this::nanos, node::wallMillis);
         fetcher = new SnapshotFetcher(
@@ -130,8 +148,21 @@ final class SimProcess {
                 1 << 20,
                 figures);
         server.register(handlers::put);
-        client = simulation.services == null ? null : new ClientLayer(this, simulation.services, random.split());
-        elastic = simulation.scenario.elastic ? new ElasticHost(this, random.split()) : null;
+        real = null;
+        scheduler = newScheduler();
+        client = simulation.services == null ? null : new ClientLayer(this, simulation.services);
+    }
+
+    private @Nullable SlowDisk newSlowDisk() {
+        return simulation.scenario.slowStores && node.number % 2 == 0
+                ? new SlowDisk(random.split(), this::readFromDisk, this::unforeseenRead)
+                : null;
+    }
+
+    private @Nullable ProcessScheduler newScheduler() {
+        return simulation.services == null
+                ? null
+                : new ProcessScheduler(this, simulation.services.threads, random.split());
     }
 
     long nanos() {
@@ -139,7 +170,7 @@ final class SimProcess {
     }
 
     EventLoop loop() {
-        return loop.loop();
+        return real == null ? loop.loop() : real.loop;
     }
 
     boolean isRunning() {
@@ -232,13 +263,15 @@ final class SimProcess {
     }
 
     void start() {
+        if (real != null && simulation.services != null) {
+            client = new ClientLayer(this, real.node);
+        }
         if (client != null) {
             Objects.requireNonNull(simulation.services).processStarted(client);
         }
-        wake();
-        poll();
-        if (elastic != null) {
-            elastic.start();
+        if (real == null) {
+            wake();
+            poll();
         }
     }
 
@@ -261,13 +294,14 @@ final class SimProcess {
     void end() {
         ended = true;
         held.clear();
-        if (elastic != null) {
-            elastic.placement.end();
+        if (real != null) {
+            real.end();
         }
         replicas.values().forEach(Replica::count);
         replicas.values().forEach(simulation.partitions.coverage::crashed);
-        simulation.checkpoints += figures.counts().written();
-        simulation.installed += figures.counts().installed();
+        CheckpointMetrics.Counts counts = real == null ? figures.counts() : real.node.checkpointCounts();
+        simulation.checkpoints += counts.written();
+        simulation.installed += counts.installed();
     }
 
     /**
@@ -281,6 +315,9 @@ final class SimProcess {
     void pause() {
         paused = true;
         pauseChanges++;
+        if (real != null) {
+            real.setPaused(paused);
+        }
     }
 
     void resume() {
@@ -289,6 +326,9 @@ final class SimProcess {
         }
         paused = false;
         pauseChanges++;
+        if (real != null) {
+            real.setPaused(paused);
+        }
         List<Runnable> waiting = List.copyOf(held);
         held.clear();
         waiting.forEach(this::now);
@@ -315,7 +355,7 @@ final class SimProcess {
         failed("group " + replica.groupId + ": " + reason + ": " + cause);
     }
 
-    private void failed(String what) {
+    void failed(String what) {
         if (ended || node.disk.hasCrashed()) {
             return; // Failures in a crashed process are expected.
         }
@@ -362,13 +402,16 @@ final class SimProcess {
     }
 
     void after(long nanos, Runnable task) {
-        simulation.time.after(nanos, () -> now(task));
+        if (real == null) {
+            simulation.time.after(nanos, () -> now(task));
+        } else {
+            real.after(nanos, task);
+        }
     }
 
     /** Runs a blocking task after a random delay. */
     void background(Runnable task) {
-        long most = random.nextInt(8) == 0 ? 200 * MILLI : 2 * MILLI;
-        after(20 * MICRO + random.nextLong(most), () -> {
+        after(threadDelayNanos(), () -> {
             boolean sound = node.disk.injectedError == null;
             task.run();
             if (!stopIfDiskCrashed() && sound) {
@@ -379,25 +422,28 @@ final class SimProcess {
         });
     }
 
+    /** Returns how long a task that may block waits for its thread. */
+    long threadDelayNanos() {
+        return 20 * MICRO + random.nextLong(random.nextInt(8) == 0 ? 200 * MILLI : 2 * MILLI);
+    }
+
     /**
-     * Queues a control task, such as creating or removing a replica. The task may block, and runs after all earlier
-     * control tasks. The simulation treats a disk fault during a control task as a failure of the whole node.
+     * Handles the disk faults that a task of the production node has met, and plans the log's next steps. A failure to
+     * write a checkpoint in the background does not stop the node. After any other error outside the log, the operator
+     * restarts the node.
      */
-    void control(Runnable task) {
-        long most = random.nextInt(8) == 0 ? 200 * MILLI : 2 * MILLI;
-        controlFreeNanos = Math.max(controlFreeNanos, simulation.time.now()) + 20 * MICRO + random.nextLong(most);
-        after(controlFreeNanos - simulation.time.now(), () -> {
-            boolean sound = node.disk.injectedError == null;
-            try {
-                task.run();
-            } catch (UncheckedIOException e) {
-                simulation.note(1); // A real node logs the error for its operator.
-            }
-            if (!stopIfDiskCrashed() && sound && node.disk.injectedError != null) {
+    void checkDisk(boolean inBackground) {
+        if (stopIfDiskCrashed()) {
+            return;
+        }
+        if (node.disk.injectedError != null && !logFaultSeen && !failureReported) {
+            if (inBackground) {
+                node.disk.forgetFault();
+            } else {
                 reportFailure();
             }
-            wakeUp();
-        });
+        }
+        planStep();
     }
 
     /** Wakes the event loop, which may have pending tasks. */
@@ -422,14 +468,14 @@ final class SimProcess {
     /** Runs {@code task} on the event loop. An ended process drops the task. */
     void onLoop(Runnable task) {
         now(() -> {
-            loop.loop().execute(task);
+            loop().executeUnlessEnded(task);
             wake();
         });
     }
 
     /** Runs the event loop, usually at once. Sometimes the loop runs after a short delay, so that work accumulates. */
     private void wake() {
-        if (runPlanned || ended || running) {
+        if (real != null || runPlanned || ended || running) {
             return;
         }
         if (!paused && random.nextInt(4) > 0) {
@@ -516,6 +562,7 @@ final class SimProcess {
         }
         String fault = node.disk.injectedError;
         if (sound && fault != null) {
+            logFaultSeen = true;
             expectFailure(fault);
         }
         planStep();

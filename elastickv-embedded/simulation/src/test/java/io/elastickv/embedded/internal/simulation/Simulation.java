@@ -17,6 +17,9 @@ import io.elastickv.embedded.internal.raft.core.model.RaftMessage;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessageCodec;
 import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.routing.Claim;
+import io.elastickv.embedded.internal.simulation.process.SimulatedProcess;
+import io.elastickv.embedded.internal.simulation.process.VirtualNetwork;
+import io.elastickv.embedded.internal.simulation.process.VirtualThreads;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -43,9 +46,13 @@ final class Simulation {
     final Mutation mutation;
     private final @Nullable Set<Integer> faultsToDo;
 
-    final VirtualTime time = new VirtualTime();
+    private final VirtualThreads threads = new VirtualThreads();
+    final VirtualTime time = threads.time;
     final SplittableRandom random;
     final Network network;
+    /** Connects the channels of production nodes through {@link #network}. */
+    final VirtualNetwork channels;
+
     final Oracle oracle;
     final Histories histories = new Histories();
     final PartitionWorkload partitions;
@@ -67,7 +74,7 @@ final class Simulation {
     final OwnershipChecker served;
     private final AdminRequests adminRequests;
     private final SettledState rest = new SettledState(this);
-    private final ClusterLayout layout;
+
     private CatalogState catalog = CatalogState.EMPTY;
     private final List<List<String>> firstMembers = new ArrayList<>();
 
@@ -119,17 +126,14 @@ final class Simulation {
         this.faultsToDo = faultsToDo;
         random = new SplittableRandom(scenario.seed);
         network = new Network(time, random.split(), scenario.nodes + scenario.clients + 1, scenario.maxDelayNanos);
+        channels = new VirtualNetwork(threads, new SplittableRandom(scenario.seed), this::carry);
         oracle = new Oracle();
         partitions = new PartitionWorkload(this, new SplittableRandom(~scenario.seed));
         served = new OwnershipChecker(oracle);
         for (int i = 0; i < scenario.nodes; i++) {
             nodeNames.add("n" + (i + 1));
         }
-        List<Member> members = new ArrayList<>();
-        for (int i = 0; i < scenario.founders; i++) {
-            members.add(new Member(nodeNames.get(i), "10.0.0." + (i + 1), 7800, Node.nodeId(i, 0)));
-        }
-        layout = new ClusterLayout(members, scenario.groups, scenario.replicas);
+
         for (int i = 0; i < scenario.nodes; i++) {
             nodes.add(new Node(this, i, random.split()));
         }
@@ -161,9 +165,13 @@ final class Simulation {
 
     // ---- splits, merges and moves
 
-    /** Returns the layout with which the cluster was formed. */
-    ClusterLayout layout() {
-        return layout;
+    /** Returns the slots of the shards with which the cluster is formed. */
+    List<Claim> firstClaims() {
+        Member any = new Member("n1", "10.0.0.1", 7800, "0".repeat(32));
+        return new ClusterLayout(List.of(any), scenario.groups, 1)
+                .placements().stream()
+                        .map(shard -> new Claim(shard.id(), shard.epoch(), shard.slots(), shard.replicas()))
+                        .toList();
     }
 
     /** Returns the newest revision of the catalog that any driver has seen. */
@@ -174,7 +182,7 @@ final class Simulation {
     void catalogIs(CatalogState state) {
         if (state.revision() > catalog.revision()) {
             if (platform != null) {
-                platform.checks.catalogChanged(catalog, state);
+                platform.catalogChanged(catalog, state);
             }
             catalog = state;
         }
@@ -196,7 +204,7 @@ final class Simulation {
     @Nullable
     Claim claim(int node, int slot) {
         SimProcess process = nodes.get(node).process();
-        return process == null || process.elastic == null ? null : process.elastic.owners.claim(slot);
+        return process == null || process.real == null ? null : process.real.claim(slot);
     }
 
     /** Returns the reason why an elastic cluster has not settled, or null if it has settled. */
@@ -280,6 +288,25 @@ final class Simulation {
         return true;
     }
 
+    private boolean carry(
+            SimulatedProcess from, SimulatedProcess to, VirtualNetwork.Traffic traffic, int bytes, Runnable delivery) {
+        SimProcess sender = ((RealNode) from).process;
+        int receiver = ((RealNode) to).process.node.number;
+        Runnable unlessLost = () -> {
+            if (!sender.lostInFlightMessages()) {
+                delivery.run();
+            }
+        };
+        switch (traffic) {
+            case RPC -> network.call(sender.node.number, receiver, delivery);
+            case RAFT -> network.send(sender.node.number, receiver, unlessLost);
+            case BULK -> {
+                return network.sendBulk(sender.node.number, receiver, bytes, unlessLost);
+            }
+        }
+        return true;
+    }
+
     void request(int client, int node, int group, Consumer<Replica> action, Reply reply) {
         network.call(client, node, () -> {
             SimProcess process = nodes.get(node).process();
@@ -303,6 +330,10 @@ final class Simulation {
      * @throws Violation if a checked property does not hold
      */
     void run() {
+        if (scenario.elastic) {
+            runRealNodes();
+            return;
+        }
         if (services == null) {
             runPhases();
             return;
@@ -317,10 +348,37 @@ final class Simulation {
         }
     }
 
+    /** Runs the phases as a blocking event, because the tasks of production nodes block too. */
+    private void runRealNodes() {
+        LoggedErrors.install();
+        Throwable failure = threads.run(() -> {
+            try {
+                if (services != null) {
+                    services.begin();
+                }
+                runPhases();
+            } finally {
+                healed = true;
+                clientsActive = false;
+                nodes.forEach(Node::destroy);
+                threads.sleep(1); // The blocked threads unwind.
+            }
+        });
+        if (failure != null) {
+            if (failure instanceof Violation found) {
+                throw found;
+            }
+            oracle.failed("a task threw an exception", failure);
+            throw oracle.violation;
+        }
+    }
+
     private void runPhases() {
         nodes.forEach(Node::start);
         clients.forEach(client -> client.lanes.forEach(Lane::think));
-        evictPeriodically();
+        if (!scenario.elastic) {
+            evictPeriodically();
+        }
         if (scenario.partitions) {
             partitions.startUpkeep();
         }
@@ -375,7 +433,7 @@ final class Simulation {
     }
 
     private void runUntil(long nanos) {
-        while (time.runNext(nanos)) {
+        while (advance(nanos)) {
             Violation found = oracle.violation;
             if (found != null) {
                 throw found;
@@ -386,10 +444,20 @@ final class Simulation {
         }
     }
 
-    /** Runs the next event on behalf of a blocked caller, and returns whether the simulation can continue. */
-    boolean runNextEvent() {
-        time.runNext(time.now() + SECOND);
-        return oracle.violation == null && time.eventsRun() <= MAX_EVENTS;
+    /** Runs some events, and returns false once the clock has reached {@code nanos}. */
+    private boolean advance(long nanos) {
+        if (!scenario.elastic) {
+            return time.runNext(nanos);
+        }
+        if (time.now() >= nanos) {
+            return false;
+        }
+        threads.sleep(Math.min(nanos - time.now(), SECOND / 2));
+        Throwable failure = threads.failure();
+        if (failure != null) {
+            oracle.failed("a task threw an exception", failure);
+        }
+        return true;
     }
 
     private void evictPeriodically() {
@@ -498,9 +566,7 @@ final class Simulation {
                     LogChecks.matching(oracle, replica.groupId, replica.member, process.log.group(replica.groupId));
                 }
             }
-            if (process != null) {
-                process.end();
-            }
+            node.destroy();
         }
         if (oracle.violation != null) {
             throw oracle.violation;

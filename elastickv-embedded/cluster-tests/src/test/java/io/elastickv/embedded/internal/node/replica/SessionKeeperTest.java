@@ -71,6 +71,7 @@ class SessionKeeperTest {
         awaitLimits();
         ClusterVersion version = new ClusterVersion();
         SessionKeeper keeper = new SessionKeeper(
+                SessionLimits.DEFAULTS,
                 nodes(cluster).get(0).hosts().values(),
                 version,
                 group -> group.clockMillis() + 2 * SessionLimits.DEFAULTS.idleMillis());

@@ -20,6 +20,9 @@ import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.driver.Actions;
+import io.elastickv.embedded.internal.placement.driver.EventSink;
+import io.elastickv.embedded.internal.placement.driver.Observations;
 import io.elastickv.embedded.internal.placement.driver.PlacementDriver;
 import io.elastickv.embedded.internal.placement.driver.ScalingRunner;
 import io.elastickv.embedded.internal.placement.load.LoadReporter;
@@ -134,10 +137,15 @@ public final class NodePlacement implements AutoCloseable {
                 config.placement()
                         .driving()
                         .store()
-                        .apply(new GroupCatalogStore(GroupCatalogStore.by(router), environment)),
-                observations,
-                new ClusterActions(router::route, control, observations::reachableReplicas, version, environment),
-                new DecisionLog(self),
+                        .apply(new GroupCatalogStore(
+                                environment.adapt(GroupCatalogStore.Group.class, GroupCatalogStore.by(router)),
+                                environment)),
+                environment.adapt(Observations.class, observations),
+                environment.adapt(
+                        Actions.class,
+                        new ClusterActions(
+                                router::route, control, observations::reachableReplicas, version, environment)),
+                environment.adapt(EventSink.class, new DecisionLog(self)),
                 () -> CatalogState.initial(Objects.requireNonNull(membership.layout())),
                 config.driverSettings(),
                 threads.driverRequests());
@@ -148,7 +156,7 @@ public final class NodePlacement implements AutoCloseable {
         this.driver = new DriverHost(
                 context,
                 clock,
-                decisions,
+                environment.adapt(PlacementDriver.class, decisions),
                 observations,
                 scaling == null
                         ? null

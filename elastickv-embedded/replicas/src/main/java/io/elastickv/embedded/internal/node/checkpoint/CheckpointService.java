@@ -44,7 +44,11 @@ public final class CheckpointService {
         this.threads = threads;
         this.environment = config.environment();
         this.pace = new DutyCycle(environment::nanoTime, environment::park);
-        this.fetcher = new SnapshotFetcher(rpc::call, threads::after, environment::nanoTime, SnapshotMemory.of(config));
+        this.fetcher = new SnapshotFetcher(
+                rpc::call,
+                threads::after,
+                environment::nanoTime,
+                environment.adapt(SnapshotMemory.class, SnapshotMemory.of(config)));
         this.checkpointer = new Checkpointer(
                 log,
                 replicas,

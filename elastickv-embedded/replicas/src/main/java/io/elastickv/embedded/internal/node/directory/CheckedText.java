@@ -91,7 +91,11 @@ public final class CheckedText {
 
     /** Returns whether the file's header names the given kind. The rest of the file is not checked. */
     static boolean hasKind(Path file, String kind) throws IOException {
-        return new String(readAll(NodeFiles.system(), file), ISO_8859_1).startsWith(kind + " ");
+        return startsWith(NodeFiles.system(), file, kind + " ");
+    }
+
+    static boolean startsWith(NodeFiles files, Path file, String prefix) throws IOException {
+        return new String(readAll(files, file), ISO_8859_1).startsWith(prefix);
     }
 
     private static byte[] readAll(NodeFiles files, Path file) throws IOException {

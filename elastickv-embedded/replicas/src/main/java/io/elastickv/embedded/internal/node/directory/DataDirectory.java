@@ -113,8 +113,9 @@ public abstract class DataDirectory implements AutoCloseable {
                 + "\nincarnation=" + incarnation + "\n");
         CheckedText.replace(directory, IDENTITY, text);
         lock.mark(file, text);
-        files = new WaitingFiles(lock.guard(NodeFiles.system()), name);
-        logFiles = new WaitingFiles(lock.guard(NodeFiles.system()), name);
+        NodeFiles guarded = lock.guard(environment.adapt(NodeFiles.class, NodeFiles.system()));
+        files = new WaitingFiles(guarded, name);
+        logFiles = new WaitingFiles(guarded, name);
     }
 
     /**

@@ -269,12 +269,17 @@ public final class NodeDirectory extends DataDirectory implements ReplicaRecords
         Path file = directory.resolve(HeldReplicas.FILE);
         HeldReplicas replicas;
         try {
-            if (!Files.exists(file)) {
+            if (!files().exists(file)) {
                 return null;
             }
             replicas = HeldReplicas.ofLines(CheckedText.read(
-                    file, HeldReplicas.KIND, HeldReplicas.OLDEST_VERSION, HeldReplicas.NEWEST_VERSION, START_EMPTY));
-            if (Files.readString(file).startsWith(HeldReplicas.KIND + " " + HeldReplicas.NEWEST_VERSION)) {
+                    files(),
+                    file,
+                    HeldReplicas.KIND,
+                    HeldReplicas.OLDEST_VERSION,
+                    HeldReplicas.NEWEST_VERSION,
+                    START_EMPTY));
+            if (CheckedText.startsWith(files(), file, HeldReplicas.KIND + " " + HeldReplicas.NEWEST_VERSION)) {
                 replicasFormat = HeldReplicas.NEWEST_VERSION;
             }
         } catch (IOException | IllegalArgumentException e) {

@@ -15,6 +15,9 @@ import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.contract.GroupListener;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots;
+import io.elastickv.embedded.internal.raft.contract.GroupTransport;
+import io.elastickv.embedded.internal.raft.contract.StateMachine;
 import io.elastickv.embedded.internal.raft.core.RaftCore;
 import io.elastickv.embedded.internal.raft.core.model.LeaseTimes;
 import io.elastickv.embedded.internal.raft.core.model.RaftConfig;
@@ -36,10 +39,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
-/**
- * Creates the components of a replica, such as the state machine and the Raft core. This implementation is for real
- * nodes; simulations use a different implementation.
- */
+/** Creates the components of a replica, such as the state machine and the Raft core. */
 public record NodeParts(
         NodeConfig config,
         NodeStores stores,
@@ -64,6 +64,14 @@ public record NodeParts(
 
     private static final long LEAST_CACHE_BYTES = 64L << 10;
 
+    /** The parts that a replica's group calls. */
+    public record Ports(
+            RaftCore core,
+            GroupTransport transport,
+            StateMachine machine,
+            GroupSnapshots snapshots,
+            GroupListener listener) {}
+
     @Override
     public NodeFiles files() {
         return directory.files();
@@ -81,7 +89,10 @@ public record NodeParts(
 
     @Override
     public ShardStateMachine machine(SplitOrigin origin) {
-        return stores.newMachine(origin.shard(), origin.epoch(), SlotRanges.of(origin.slots()));
+        return config.environment()
+                .adapt(
+                        ShardStateMachine.class,
+                        stores.newMachine(origin.shard(), origin.epoch(), SlotRanges.of(origin.slots())));
     }
 
     @Override
@@ -100,7 +111,7 @@ public record NodeParts(
         int id = origin.shard();
         GroupFrames frames = new GroupFrames(request.memberId());
         RaftCore core = new RaftCore(
-                raftConfig(request.memberId(), origin, replicasHere),
+                config.environment().adapt(RaftConfig.class, raftConfig(request.memberId(), origin, replicasHere)),
                 recovered.restored(),
                 config.environment().nanoTime(),
                 config.wallMillis().getAsLong(),
@@ -110,26 +121,29 @@ public record NodeParts(
         }
         core.markLosses(this::lossMarker);
         core.limitReplays(() -> replayLimit(machine, own));
+        Ports ports =
+                config.environment().adapt(Ports.class, new Ports(core, frames.over(channel), machine, own, listener));
         ReplicaGroup group = new ReplicaGroup(
                 loopOf.apply(id),
-                core,
+                ports.core(),
                 log.group(id),
-                frames.over(channel),
-                machine,
-                own,
-                listener,
+                ports.transport(),
+                ports.machine(),
+                ports.snapshots(),
+                ports.listener(),
                 origin.preferredLeader(),
                 recovered.start());
         if (config.consensus().leaseReads()) {
             group.useLeases(config.environment()::nanoTime);
         }
-        return new ShardHost(
+        ShardHost host = new ShardHost(
                 request,
                 frames,
                 group,
                 machine,
                 own,
                 new ShardEndpoint(group, machine, threads.readers(), id == Catalog.GROUP ? new ServiceGate() : gate));
+        return config.environment().adapt(ShardHost.class, host);
     }
 
     /**

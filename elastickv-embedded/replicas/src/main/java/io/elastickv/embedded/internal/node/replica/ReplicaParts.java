@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/** The environment in which {@link ShardFactory} creates replicas. Simulations supply their own. Thread-safe. */
+/** The environment in which {@link ShardFactory} creates replicas. Tests supply their own. Thread-safe. */
 public interface ReplicaParts {
 
     /** Returns the file system that stores the checkpoints. */

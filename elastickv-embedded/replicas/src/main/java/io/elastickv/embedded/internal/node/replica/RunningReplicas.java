@@ -4,7 +4,6 @@ import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.routing.Router;
-import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,20 +26,11 @@ public final class RunningReplicas {
         AutoCloseable open(ShardHost host);
     }
 
-    /** Routes the requests of the node's own callers to the local replicas. Implementations must be thread-safe. */
-    public interface Serving {
-
-        /** Called on the replica's event loop when the replica of {@code shard} starts serving requests. */
-        void localAdded(int shard, ShardEndpoint endpoint);
-
-        /** Called when the replica of {@code shard} stops serving requests. */
-        void localGone(int shard);
-    }
-
     private final String self;
     private final Map<Integer, ShardHost> hosts;
     private final ShardMembers members;
-    private final Serving router;
+    private final Router router;
+    private final IntConsumer gone;
     private final Monitoring monitoring;
     private final Supplier<List<String>> reachable;
     private final LongSupplier nanos;
@@ -56,6 +46,7 @@ public final class RunningReplicas {
      * Creates an instance with no running replicas.
      *
      * @param hosts the open replicas by shard; only this class modifies the map
+     * @param gone is notified, after the router, when a replica stops serving requests
      * @param reachable returns the other nodes that are currently reachable
      * @param nanos a monotonic clock
      */
@@ -63,7 +54,8 @@ public final class RunningReplicas {
             String self,
             Map<Integer, ShardHost> hosts,
             ShardMembers members,
-            Serving router,
+            Router router,
+            IntConsumer gone,
             Monitoring monitoring,
             Supplier<List<String>> reachable,
             LongSupplier nanos) {
@@ -71,29 +63,10 @@ public final class RunningReplicas {
         this.hosts = hosts;
         this.members = members;
         this.router = router;
+        this.gone = gone;
         this.monitoring = monitoring;
         this.reachable = reachable;
         this.nanos = nanos;
-    }
-
-    /**
-     * Returns a {@link Serving} that registers the replicas with {@code router}.
-     *
-     * @param gone is notified, after the router, when a replica stops serving requests
-     */
-    public static Serving by(Router router, IntConsumer gone) {
-        return new Serving() {
-            @Override
-            public void localAdded(int shard, ShardEndpoint endpoint) {
-                router.localAdded(shard, endpoint);
-            }
-
-            @Override
-            public void localGone(int shard) {
-                router.localGone(shard);
-                gone.accept(shard);
-            }
-        };
     }
 
     String self() {
@@ -160,6 +133,7 @@ public final class RunningReplicas {
                 router.localAdded(shard, host.endpoint());
             } else if (!serves && serving.remove(shard)) {
                 router.localGone(shard);
+                gone.accept(shard);
             }
         });
     }
@@ -196,6 +170,7 @@ public final class RunningReplicas {
         int shard = host.group().groupId();
         serving.remove(shard);
         router.localGone(shard);
+        gone.accept(shard);
         host.group().close();
     }
 

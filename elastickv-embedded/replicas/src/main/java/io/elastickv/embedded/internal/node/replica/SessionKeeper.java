@@ -20,13 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Enforces {@link SessionLimits#DEFAULTS} on the shards that this node leads, and expires idle client sessions even if
- * there are no writes. Thread-safe.
+ * Enforces the {@link SessionLimits} on the shards that this node leads, and expires idle client sessions even if there
+ * are no writes. Thread-safe.
  *
  * <p>Client sessions are replicated state, so this class changes them only by proposing a command to the shard's log.
  * The command sets the limits on sessions (such as their number and idle time), and closes the sessions that have been
  * idle for too long. Once all cluster members support the command, this class proposes it in two cases: the shard does
- * not have the default limits yet, or a session has been idle for too long.
+ * not have these limits yet, or a session has been idle for too long.
  *
  * <p>This class also cleans up after a merge that has stopped partway. It proposes a log entry that deletes the data
  * that the merge has already copied to the shard.
@@ -38,6 +38,7 @@ public final class SessionKeeper {
 
     private final Collection<? extends LocalShard> shards;
     private final ClusterVersion version;
+    private final SessionLimits limits;
     private final ToLongFunction<Replica> clock;
 
     /**
@@ -47,7 +48,11 @@ public final class SessionKeeper {
      * @param clock returns the time with which the group's leader stamps log entries, in milliseconds since 1970
      */
     public SessionKeeper(
-            Collection<? extends LocalShard> shards, ClusterVersion version, ToLongFunction<Replica> clock) {
+            SessionLimits limits,
+            Collection<? extends LocalShard> shards,
+            ClusterVersion version,
+            ToLongFunction<Replica> clock) {
+        this.limits = limits;
         this.shards = shards;
         this.version = version;
         this.clock = clock;
@@ -75,8 +80,8 @@ public final class SessionKeeper {
 
     private void look(LocalShard host) {
         long nowMillis = clock.applyAsLong(host.group());
-        if (host.stateMachine().wantsLimits(SessionLimits.DEFAULTS, nowMillis)) {
-            propose(host, SessionLimits.DEFAULTS.command());
+        if (host.stateMachine().wantsLimits(limits, nowMillis)) {
+            propose(host, limits.command());
         }
         PartialCopy copy = host.stateMachine().partialCopy();
         if (copy != null && copy.isAbandoned(nowMillis)) {

@@ -151,17 +151,26 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
 
     /** Sends a frame, whose content receives the peer and the peer's link to this channel. Frames keep their order. */
     private void send(Link link, BiConsumer<SimulatedChannel, Link> content) {
+        send(link, VirtualNetwork.Traffic.RPC, 0, content);
+    }
+
+    /** Returns false if the network has no room for the frame. */
+    private boolean send(
+            Link link, VirtualNetwork.Traffic traffic, int bytes, BiConsumer<SimulatedChannel, Link> content) {
         SimulatedChannel peer = network.listening.get(link.address);
         if (closed || peer == null || !network.connects(localAddress(), link.address)) {
-            return;
+            return true;
         }
         byte[] sentCluster = cluster;
         boolean stale = link.peer != null && link.peer != peer;
         link.sentNanos = time.now();
+        Runnable arrival = () -> peer.receive(this, sentCluster, stale ? SimulatedChannel::pong : content);
+        if (network.carrier != null && peer != this) {
+            return network.carrier.carry(process, peer.process, traffic, bytes, () -> peer.process.run(arrival));
+        }
         link.lastArrivalNanos = Math.max(link.lastArrivalNanos, time.now() + network.delayNanos());
-        peer.process.after(
-                link.lastArrivalNanos - time.now(),
-                () -> peer.receive(this, sentCluster, stale ? SimulatedChannel::pong : content));
+        peer.process.after(link.lastArrivalNanos - time.now(), arrival);
+        return true;
     }
 
     private void receive(SimulatedChannel from, byte[] sentCluster, BiConsumer<SimulatedChannel, Link> content) {
@@ -217,21 +226,23 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
 
     @Override
     public void sendGroup(String peer, int groupId, EncodedMessage message) {
-        sendGroupBulk(peer, groupId, message);
+        sendRaft(peer, groupId, message, VirtualNetwork.Traffic.RAFT);
     }
 
     @Override
-    public boolean sendGroupBulk(String name, int groupId, EncodedMessage message) {
+    public boolean sendGroupBulk(String peer, int groupId, EncodedMessage message) {
+        return sendRaft(peer, groupId, message, VirtualNetwork.Traffic.BULK);
+    }
+
+    private boolean sendRaft(String name, int groupId, EncodedMessage message, VirtualNetwork.Traffic traffic) {
         Link link = byName.get(name);
-        if (link != null) {
-            ByteBuffer bytes = encode(message);
-            send(link, (peer, back) -> {
-                if (back.reachable) {
-                    peer.listener.groupMessage(config.nodeName(), groupId, bytes);
-                }
-            });
-        }
-        return link != null;
+        ByteBuffer bytes = encode(message);
+        return link != null
+                && send(link, traffic, bytes.remaining(), (peer, back) -> {
+                    if (back.reachable) {
+                        peer.listener.groupMessage(config.nodeName(), groupId, bytes.duplicate());
+                    }
+                });
     }
 
     @Override
@@ -243,7 +254,12 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
 
     @Override
     public void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
-        call(byName.get(peer), method, payload, timeoutNanos, callback);
+        process.sendRequest(
+                method,
+                payload,
+                timeoutNanos,
+                callback,
+                receiver -> call(byName.get(peer), method, payload, timeoutNanos, receiver));
     }
 
     @Override

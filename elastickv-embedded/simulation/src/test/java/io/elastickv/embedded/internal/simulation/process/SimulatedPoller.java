@@ -7,9 +7,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs the iterations of an event loop as events of its process. */
 final class SimulatedPoller implements NodeChannel.Poller {
+    private static final int MAX_BUSY_STEPS = 10_000;
+
     private final SimulatedProcess process;
     private @Nullable EventLoop loop;
     private boolean woken;
+    private int busySteps;
     private @Nullable Long alarmNanos;
 
     SimulatedPoller(SimulatedProcess process) {
@@ -38,6 +41,10 @@ final class SimulatedPoller implements NodeChannel.Poller {
             return;
         }
         long dueNanos = loop.step();
+        busySteps = dueNanos <= process.nanoTime() ? busySteps + 1 : 0;
+        if (busySteps > MAX_BUSY_STEPS) {
+            throw new AssertionError("the event loop of " + process.hostName() + " spins");
+        }
         if (dueNanos <= process.nanoTime()) {
             wakeup();
         } else if (alarmNanos == null || dueNanos < alarmNanos) {

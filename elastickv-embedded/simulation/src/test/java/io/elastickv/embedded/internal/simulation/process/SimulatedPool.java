@@ -8,6 +8,7 @@ import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Delayed;
+import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -21,12 +22,14 @@ final class SimulatedPool extends AbstractExecutorService implements ScheduledEx
 
     private final SimulatedProcess process;
     private final int size;
+    private final Executor starter;
     private final Queue<Runnable> queue = new ArrayDeque<>();
     private final List<Thread> busy = new ArrayList<>();
     private final CompletableFuture<Boolean> terminated = new CompletableFuture<>();
     private boolean shutDown;
 
-    SimulatedPool(SimulatedProcess process, int size) {
+    SimulatedPool(SimulatedProcess process, int size, Executor starter) {
+        this.starter = starter;
         this.process = process;
         this.size = size;
     }
@@ -38,7 +41,7 @@ final class SimulatedPool extends AbstractExecutorService implements ScheduledEx
             task.run();
         } else {
             queue.add(task);
-            process.soon(this::runNext);
+            starter.execute(this::runNext);
         }
     }
 
@@ -57,7 +60,7 @@ final class SimulatedPool extends AbstractExecutorService implements ScheduledEx
                 busy.remove(Thread.currentThread());
             }
             if (!queue.isEmpty()) {
-                process.soon(this::runNext);
+                starter.execute(this::runNext);
             }
             checkTermination();
         }

@@ -13,6 +13,7 @@ import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
 import io.elastickv.embedded.internal.transport.ChannelListener;
 import io.elastickv.embedded.internal.transport.NodeChannel;
+import io.elastickv.embedded.internal.transport.RpcCallback;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -22,11 +23,13 @@ import java.util.SplittableRandom;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -98,10 +101,11 @@ public class SimulatedProcess extends NodeEnvironment {
                 throw e;
             }
         }
-        planLogStep();
+        afterTask();
     }
 
-    private void planLogStep() {
+    /** Called when a task has ended or is about to block. Plans the next step of the log. */
+    protected void afterTask() {
         NodeLog open = log;
         if (open != null && !logStepPlanned && (open.hasWrites() || open.hasReads())) {
             logStepPlanned = true;
@@ -171,7 +175,7 @@ public class SimulatedProcess extends NodeEnvironment {
             waits.put(self, wait);
             after(nanos, wait);
             future.whenComplete((result, failure) -> soon(wait));
-            planLogStep();
+            afterTask();
             threads.block(resume -> wait.resume = resume);
             waits.remove(self);
             if (wait.interrupted) {
@@ -251,6 +255,17 @@ public class SimulatedProcess extends NodeEnvironment {
 
     // ---- the rest of the environment
 
+    /** Returns the executor that decides how long the tasks of a pool wait for their thread. */
+    protected Executor starterOf(String pool) {
+        return this::soon;
+    }
+
+    /** Sends an RPC by passing its callback to {@code network}. A subclass may refuse or lose the RPC instead. */
+    protected void sendRequest(
+            int method, byte[] payload, long timeoutNanos, RpcCallback callback, Consumer<RpcCallback> network) {
+        network.accept(callback);
+    }
+
     @Override
     public long nanoTime() {
         return firstNanos + threads.time.now();
@@ -274,12 +289,12 @@ public class SimulatedProcess extends NodeEnvironment {
     @Override
     public ExecutorService newPool(String name, int size) {
         // The node waits for the recovery while it holds a monitor.
-        return new SimulatedPool(this, name.endsWith("-recovery") ? SimulatedPool.CALLER_RUNS : size);
+        return new SimulatedPool(this, name.endsWith("-recovery") ? SimulatedPool.CALLER_RUNS : size, starterOf(name));
     }
 
     @Override
     public ScheduledExecutorService newTimer(String name) {
-        return new SimulatedPool(this, 1);
+        return new SimulatedPool(this, 1, starterOf(name));
     }
 
     @Override

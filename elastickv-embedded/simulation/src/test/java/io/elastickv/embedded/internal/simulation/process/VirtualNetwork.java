@@ -10,9 +10,24 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 
 /** Connects the channels of simulated processes, and can separate their hosts. */
 public final class VirtualNetwork {
+    /** The kinds of frames. */
+    public enum Traffic {
+        RPC,
+        RAFT,
+        BULK
+    }
+
+    /** Carries the frames between different processes in place of this network, and need not keep their order. */
+    public interface Carrier {
+        /** Returns false if there is no room for the frame. */
+        boolean carry(SimulatedProcess from, SimulatedProcess to, Traffic traffic, int bytes, Runnable delivery);
+    }
+
+    final @Nullable Carrier carrier;
     final VirtualThreads threads;
     final Map<PeerAddress, SimulatedChannel> listening = new LinkedHashMap<>();
 
@@ -21,6 +36,11 @@ public final class VirtualNetwork {
     private int partitions;
 
     public VirtualNetwork(VirtualThreads threads, SplittableRandom random) {
+        this(threads, random, null);
+    }
+
+    public VirtualNetwork(VirtualThreads threads, SplittableRandom random, @Nullable Carrier carrier) {
+        this.carrier = carrier;
         this.threads = threads;
         this.random = random;
     }

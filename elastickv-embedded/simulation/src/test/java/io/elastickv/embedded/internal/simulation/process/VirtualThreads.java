@@ -69,6 +69,11 @@ public final class VirtualThreads {
         }
     }
 
+    /** Returns the first failure, or null. */
+    public @Nullable Throwable failure() {
+        return failure;
+    }
+
     public boolean hasFailed() {
         return failure != null;
     }

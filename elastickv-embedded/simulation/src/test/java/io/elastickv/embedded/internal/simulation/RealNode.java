@@ -1,0 +1,383 @@
+package io.elastickv.embedded.internal.simulation;
+
+import io.elastickv.api.ClusterEvent;
+import io.elastickv.embedded.internal.command.OwnershipCommand;
+import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.files.NodeFiles;
+import io.elastickv.embedded.internal.node.EmbeddedNode;
+import io.elastickv.embedded.internal.node.NodeInspection;
+import io.elastickv.embedded.internal.node.NodeServices;
+import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.node.checkpoint.SnapshotMemory;
+import io.elastickv.embedded.internal.node.checkpoint.SnapshotRooms;
+import io.elastickv.embedded.internal.node.control.ShardWarmUp;
+import io.elastickv.embedded.internal.node.control.SlotMoves;
+import io.elastickv.embedded.internal.node.directory.CheckedText;
+import io.elastickv.embedded.internal.node.directory.HeldReplicas;
+import io.elastickv.embedded.internal.node.replica.NodeParts;
+import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.placement.catalog.CatalogState;
+import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.embedded.internal.raft.MemberId;
+import io.elastickv.embedded.internal.raft.core.model.RaftConfig;
+import io.elastickv.embedded.internal.raft.log.NodeLog;
+import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
+import io.elastickv.embedded.internal.raft.log.SyncMode;
+import io.elastickv.embedded.internal.routing.Claim;
+import io.elastickv.embedded.internal.routing.RouteTable;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.shard.SlotRanges;
+import io.elastickv.embedded.internal.shard.SplitHost;
+import io.elastickv.embedded.internal.shard.session.SessionLimits;
+import io.elastickv.embedded.internal.simulation.process.SimulatedProcess;
+import io.elastickv.embedded.internal.storage.engine.StorageKind;
+import io.elastickv.embedded.internal.transport.LinkFilter;
+import io.elastickv.embedded.internal.transport.PeerAddress;
+import io.elastickv.embedded.internal.transport.RpcCallback;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The environment in which a {@link SimProcess} runs the production {@link EmbeddedNode}. The environment lowers the
+ * node's limits so that a run reaches them, and connects the node to the simulation's faults and checks.
+ */
+final class RealNode extends SimulatedProcess {
+    /** The pools in which a disk error must not stop the node. */
+    private static final Set<String> BACKGROUND = Set.of("background", "serving", "reader", "upkeep");
+
+    private static final Set<Integer> CLIENT_METHODS =
+            Set.of(RpcMethods.WRITE, RpcMethods.READ, RpcMethods.CALL_FUNCTION, RpcMethods.SUBSCRIPTIONS);
+
+    final SimProcess process;
+    final DriverProbe driver;
+    /** Null until the node has started. */
+    EmbeddedNode node;
+
+    EventLoop loop;
+
+    private final Simulation simulation;
+    private final Scenario scenario;
+    private final Map<ShardHost, Replica> observers = new IdentityHashMap<>();
+    private @Nullable Replica assembling;
+    private boolean inBackground;
+    private boolean closing;
+
+    RealNode(SimProcess process, SplittableRandom random) {
+        super(process.simulation.channels, process.node.name, process.node.memoryFiles(), 0, random);
+        this.process = process;
+        this.simulation = process.simulation;
+        this.scenario = simulation.scenario;
+        this.driver = new DriverProbe(this);
+    }
+
+    /** Starts the node within the current event. */
+    void startNode() {
+        NodeConfig config = config();
+        // Only the first node of a JVM would warm up, so a seed's events would depend on the earlier seeds.
+        ShardWarmUp.runOnce(config, skipped -> {}, () -> {});
+        node = EmbeddedNode.start(config);
+        node.cluster().subscribe(event -> {
+            if (event instanceof ClusterEvent.NodeFailed failed) {
+                process.failed(failed.reason());
+            }
+        });
+        followReplicas();
+    }
+
+    private NodeConfig config() {
+        Node machine = process.node;
+        Callable<List<PeerAddress>> discovery = scenario.isDisposable() ? () -> addresses(simulation.present) : null;
+        NodeConfig.Contacts contacts = machine.isFounder()
+                ? new NodeConfig.Contacts(
+                        addresses(simulation.nodes.subList(0, scenario.founders)), List.of(), discovery, null)
+                : new NodeConfig.Contacts(
+                        List.of(),
+                        addresses(simulation.present.stream()
+                                .filter(other -> other != machine)
+                                .toList()),
+                        discovery,
+                        null);
+        // Without a meeting place, a hand-over that times out could cost a group its majority.
+        Duration never = Duration.ofDays(1);
+        return new NodeConfig(
+                machine.name,
+                new NodeConfig.Network(machine.address(), machine.address(), contacts, null, 0, LinkFilter.OPEN),
+                new NodeConfig.Storage(
+                        temporaryDirectory().resolve("/" + machine.name),
+                        SyncMode.FSYNC,
+                        StorageKind.HEAP,
+                        false,
+                        null,
+                        false,
+                        scenario.segmentBytes,
+                        scenario.checkpointsOf(machine.number),
+                        1 << 20,
+                        Duration.ofHours(1)),
+                new NodeConfig.Consensus(
+                        Duration.ofNanos(scenario.electionNanos), scenario.leases, 1, ClusterVersion.CURRENT),
+                new NodeConfig.Calls(
+                        simulation.services == null ? Duration.ofSeconds(10) : simulation.services.plan.timeout,
+                        1_000,
+                        16 << 20,
+                        null),
+                new NodeConfig.Placement(
+                        "",
+                        scenario.groups,
+                        scenario.replicas,
+                        scenario.isDisposable()
+                                ? scenario.disposableGraceMillis
+                                : scenario.driverSettings.planning().graceMillis(),
+                        false,
+                        new NodeConfig.Driving(true, scenario.driverSettings, UnaryOperator.identity()),
+                        null),
+                new NodeConfig.Deployment(scenario.isDisposable(), null, never, 1, false, never, false, null),
+                this,
+                this::wallMillis);
+    }
+
+    private static List<PeerAddress> addresses(List<Node> nodes) {
+        return nodes.stream().map(Node::address).toList();
+    }
+
+    /**
+     * Closes the node, which first hands its replicas over, and then runs {@code closed}. Only the first call counts.
+     */
+    void closeNode(Runnable closed) {
+        if (!closing) {
+            closing = true;
+            soon(() -> {
+                node.close();
+                if (!isDead()) {
+                    closed.run();
+                }
+            });
+        }
+    }
+
+    boolean isClosing() {
+        return closing;
+    }
+
+    /** Kills the process, which releases the data directory. */
+    void end() {
+        kill(random().nextBoolean());
+        if (node != null) {
+            NodeInspection.unlock(node);
+        }
+    }
+
+    CatalogState catalog() {
+        return NodeInspection.catalog(node);
+    }
+
+    /** Returns the owner of a slot according to the node, or null if the node has not entered its cluster. */
+    @Nullable
+    Claim claim(int slot) {
+        RouteTable table = NodeInspection.router(node).table();
+        return table == null ? null : table.runOf(slot).claim();
+    }
+
+    /** Returns the members that the data directory lists, by group. */
+    Map<Integer, String> held() {
+        Map<Integer, String> held = new TreeMap<>();
+        Path file = process.node.directory().resolve(HeldReplicas.FILE);
+        try {
+            if (process.node.disk.exists(file)) {
+                HeldReplicas.ofLines(CheckedText.read(
+                                process.node.disk,
+                                file,
+                                HeldReplicas.KIND,
+                                HeldReplicas.OLDEST_VERSION,
+                                HeldReplicas.NEWEST_VERSION,
+                                ""))
+                        .held()
+                        .forEach((group, key) -> held.put(group, MemberId.of(hostName(), key.text())));
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return held;
+    }
+
+    // ---- the node's parts
+
+    @Override
+    public <T> T adapt(Class<T> type, T part) {
+        return type.cast(replacement(part));
+    }
+
+    private Object replacement(Object part) {
+        if (part instanceof NodeFiles) {
+            return new ProcessFiles(this, process.node.disk);
+        } else if (part instanceof SlotMoves.Sizes) {
+            int bytes = scenario.pieceBytes;
+            return new SlotMoves.Sizes(bytes, bytes * 2L, bytes * 64L, 8 << 20, scenario.entryBytes);
+        } else if (part instanceof SnapshotMemory) {
+            return SnapshotRooms.everyOtherTimeFull();
+        } else if (part instanceof SessionLimits) {
+            return scenario.laterLimits;
+        } else if (part instanceof RaftConfig config) {
+            return scenario.raftConfig(config.self());
+        } else if (part instanceof ShardStateMachine empty) {
+            try (empty) {
+                return machine(
+                        empty.shardId(),
+                        empty.ownership().epoch(),
+                        empty.ownership().slots());
+            }
+        } else if (part instanceof NodeParts.Ports ports) {
+            assembling = new Replica(process, ports);
+            return assembling.ports();
+        } else if (part instanceof ShardHost host) {
+            assembling.attach(host);
+            observers.put(host, assembling);
+            return host;
+        } else if (part instanceof SplitHost splits) {
+            return simulation.mutation.splitHost(this, observed(splits));
+        } else if (part instanceof NodeServices.ApplicationThreads threads && simulation.services != null) {
+            return new NodeServices.ApplicationThreads(
+                    simulation.services.plan.slowBodies ? process.scheduler.slow(threads.bodies()) : threads.bodies(),
+                    process.scheduler.busy(threads.handlers()));
+        }
+        return driver.adapt(part);
+    }
+
+    /** Creates a state machine in its state at the start of the shard's log. */
+    ShardStateMachine machine(int shard, long epoch, SlotRanges owned) {
+        return new ShardStateMachine(shard, epoch, owned, process.newStore(owned), scenario.sessionLimits);
+    }
+
+    private SplitHost observed(SplitHost real) {
+        return new SplitHost() {
+            @Override
+            public void split(ShardStateMachine parent, OwnershipCommand.SplitShard split, ShardStateMachine child) {
+                simulation.noteSplit(split.newShard());
+                noteOwnershipChange(child);
+                real.split(parent, split, child);
+            }
+
+            @Override
+            public void ownerChanged(ShardStateMachine shard) {
+                noteOwnershipChange(shard);
+                real.ownerChanged(shard);
+            }
+        };
+    }
+
+    private void noteOwnershipChange(ShardStateMachine shard) {
+        if (simulation.services != null) {
+            simulation.services.ownershipChanged(shard);
+        }
+    }
+
+    // ---- the environment
+
+    @Override
+    protected void afterTask() {
+        if (node != null && !isDead()) {
+            followReplicas();
+            simulation.catalogIs(catalog());
+            process.checkDisk(inBackground);
+        }
+        inBackground = false;
+    }
+
+    private void followReplicas() {
+        Map<Integer, ShardHost> hosts = node.hosts();
+        hosts.forEach((group, host) -> process.replicas.put(group, observers.get(host)));
+        if (process.replicas.size() > hosts.size()) {
+            process.replicas.keySet().retainAll(hosts.keySet());
+        }
+    }
+
+    @Override
+    protected Executor starterOf(String pool) {
+        String role = pool.substring(pool.lastIndexOf('-') + 1);
+        boolean background = BACKGROUND.contains(role);
+        if (!background && !role.equals("split") && !role.equals("control")) {
+            return super.starterOf(pool);
+        }
+        return task -> after(process.threadDelayNanos(), () -> {
+            inBackground = background;
+            task.run();
+        });
+    }
+
+    @Override
+    protected void sendRequest(
+            int method, byte[] payload, long timeoutNanos, RpcCallback callback, Consumer<RpcCallback> network) {
+        if (simulation.services != null && CLIENT_METHODS.contains(method)) {
+            simulation.services.requestFaults.send(process.scheduler, method, payload, timeoutNanos, callback, network);
+        } else {
+            network.accept(callback);
+        }
+    }
+
+    @Override
+    public ScheduledExecutorService newTimer(String name) {
+        ScheduledExecutorService timer = super.newTimer(name);
+        if (name.endsWith("-placement")) {
+            driver.thread = timer;
+        }
+        return timer;
+    }
+
+    @Override
+    public void startThread(String name, Runnable task) {
+        if (node == null) {
+            task.run(); // The start must not block while the replicas are recovered.
+        } else {
+            super.startThread(name, task);
+        }
+    }
+
+    @Override
+    public <T> T get(CompletableFuture<T> future, long nanos)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        // A failed start must not wait for its threads either.
+        return super.get(future, node == null ? 0 : nanos);
+    }
+
+    @Override
+    public BlockingQueue<Runnable> newQueue() {
+        if (loop.inLoop()) {
+            simulation.oracle.failed("an event loop blocked", new IllegalStateException("this thread must not block"));
+        }
+        return super.newQueue();
+    }
+
+    @Override
+    public NodeLog openLog(NodeLogOptions options) {
+        process.log = process.node.openLog(options);
+        return process.log;
+    }
+
+    @Override
+    public void start(EventLoop created) {
+        loop = created;
+    }
+
+    @Override
+    public long wallMillis() {
+        return process.node.wallMillis();
+    }
+}
