@@ -75,6 +75,11 @@ public final class ByteWriter {
         return this;
     }
 
+    /** Writes the byte that tells the decoder which type of record follows. */
+    public void putType(int code) {
+        putByte(code);
+    }
+
     public ByteWriter putBoolean(boolean value) {
         return putByte(value ? 1 : 0);
     }

@@ -22,12 +22,8 @@ public record BlockWatchCommand(int slot, KeySelector keys) implements HistoryCo
     }
 
     @Override
-    public int type() {
-        return 80;
-    }
-
-    @Override
-    public void writeBody(ByteWriter out) {
+    public void writeTo(ByteWriter out) {
+        out.putType(80);
         out.putVarint(slot).put(keys);
     }
 }

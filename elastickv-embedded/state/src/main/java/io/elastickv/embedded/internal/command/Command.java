@@ -12,7 +12,6 @@ import io.elastickv.embedded.internal.command.field.ExpiryChange;
 import io.elastickv.embedded.internal.command.field.ExpiryRule;
 import io.elastickv.embedded.internal.command.field.Fields;
 import io.elastickv.embedded.internal.command.field.Precondition;
-import io.elastickv.embedded.internal.command.field.ScanPosition;
 import io.elastickv.embedded.internal.command.field.TransactionId;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import java.util.ArrayList;
@@ -124,12 +123,8 @@ public sealed interface Command extends Encodable
         }
 
         @Override
-        public int type() {
-            return 1;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(1);
             out.putBytes(key);
             out.putBytes(value);
             out.put(condition);
@@ -172,12 +167,8 @@ public sealed interface Command extends Encodable
         }
 
         @Override
-        public int type() {
-            return 2;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(2);
             out.putBytes(key);
             out.put(condition);
             out.putBoolean(returnPrevious);
@@ -212,12 +203,8 @@ public sealed interface Command extends Encodable
         }
 
         @Override
-        public int type() {
-            return 3;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(3);
             out.putBytes(key);
             out.putZigzag(delta);
         }
@@ -261,12 +248,8 @@ public sealed interface Command extends Encodable
         }
 
         @Override
-        public int type() {
-            return 24;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(24);
             out.putBytes(key);
             out.putZigzag(delta);
             out.put(expiryOfNew);
@@ -307,12 +290,8 @@ public sealed interface Command extends Encodable
         }
 
         @Override
-        public int type() {
-            return 4;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(4);
             out.putBytes(key);
             out.put(expiry);
             out.putVarint(rule.code());
@@ -356,12 +335,8 @@ public sealed interface Command extends Encodable
         }
 
         @Override
-        public int type() {
-            return 5;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(5);
             out.putVarint(keys.size());
             for (int i = 0; i < keys.size(); i++) {
                 out.putBytes(keys.get(i));
@@ -399,12 +374,8 @@ public sealed interface Command extends Encodable
         }
 
         @Override
-        public int type() {
-            return 6;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(6);
             Fields.putKeys(out, keys);
         }
     }
@@ -428,12 +399,13 @@ public sealed interface Command extends Encodable
         }
 
         @Override
-        public int type() {
-            return 7;
+        public void writeTo(ByteWriter out) {
+            out.putType(7);
+            writeBody(out);
         }
 
-        @Override
-        public void writeBody(ByteWriter out) {
+        /** Writes the fields without the type code, for use inside another record. */
+        void writeBody(ByteWriter out) {
             out.putVarint(requirements.size());
             for (Requirement requirement : requirements) {
                 out.putBytes(requirement.key());
@@ -485,8 +457,8 @@ public sealed interface Command extends Encodable
         }
 
         @Override
-        public int type() {
-            return 8;
+        public void writeTo(ByteWriter out) {
+            out.putType(8);
         }
     }
 
@@ -502,12 +474,8 @@ public sealed interface Command extends Encodable
         }
 
         @Override
-        public int type() {
-            return 9;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(9);
             out.putBytes(ownerBytes());
         }
 
@@ -539,12 +507,8 @@ public sealed interface Command extends Encodable
         }
 
         @Override
-        public int type() {
-            return 10;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(10);
             out.putZigzag(millis);
         }
     }
@@ -572,12 +536,8 @@ public sealed interface Command extends Encodable
         }
 
         @Override
-        public int type() {
-            return 11;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(11);
             Fields.putKeys(out, keys);
         }
     }
@@ -606,12 +566,8 @@ public sealed interface Command extends Encodable
         }
 
         @Override
-        public int type() {
-            return 20;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(20);
             out.putVarint(maxSessions);
             out.putVarint(idleMillis);
             out.putVarint(maxResultsPerSession);
@@ -640,9 +596,7 @@ public sealed interface Command extends Encodable
     record ClearAround(int slot) implements Data {
 
         public ClearAround {
-            if (slot < 0 || slot >= ScanPosition.SLOTS) {
-                throw new IllegalArgumentException("invalid slot " + slot);
-            }
+            Fields.checkSlot(slot);
         }
 
         @Override
@@ -656,12 +610,8 @@ public sealed interface Command extends Encodable
         }
 
         @Override
-        public int type() {
-            return 32;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(32);
             out.putVarint(slot);
         }
     }
@@ -703,12 +653,8 @@ public sealed interface Command extends Encodable
         }
 
         @Override
-        public int type() {
-            return 64;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(64);
             out.putBytes(key);
         }
     }

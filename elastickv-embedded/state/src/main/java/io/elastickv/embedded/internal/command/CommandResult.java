@@ -22,12 +22,13 @@ public sealed interface CommandResult extends Encodable {
      */
     record Written(boolean applied, long version, @Nullable StoredValue previous) implements CommandResult {
         @Override
-        public int type() {
-            return 1;
+        public void writeTo(ByteWriter out) {
+            out.putType(1);
+            writeBody(out);
         }
 
-        @Override
-        public void writeBody(ByteWriter out) {
+        /** Writes the fields without the type code, for use inside another record. */
+        void writeBody(ByteWriter out) {
             out.putBoolean(applied);
             out.putVarint(version);
             StoredValue.writeNullable(previous, out);
@@ -45,12 +46,8 @@ public sealed interface CommandResult extends Encodable {
      */
     record Incremented(long value) implements CommandResult {
         @Override
-        public int type() {
-            return 2;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(2);
             out.putZigzag(value);
         }
     }
@@ -58,16 +55,16 @@ public sealed interface CommandResult extends Encodable {
     /** The value is not the decimal text of a 64-bit integer; nothing changed. */
     record NotAnInteger() implements CommandResult {
         @Override
-        public int type() {
-            return 3;
+        public void writeTo(ByteWriter out) {
+            out.putType(3);
         }
     }
 
     /** The sum does not fit into 64 bits; nothing changed. */
     record Overflow() implements CommandResult {
         @Override
-        public int type() {
-            return 4;
+        public void writeTo(ByteWriter out) {
+            out.putType(4);
         }
     }
 
@@ -78,12 +75,8 @@ public sealed interface CommandResult extends Encodable {
      */
     record Expired(boolean applied) implements CommandResult {
         @Override
-        public int type() {
-            return 5;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(5);
             out.putBoolean(applied);
         }
     }
@@ -95,12 +88,8 @@ public sealed interface CommandResult extends Encodable {
      */
     record Count(long count) implements CommandResult {
         @Override
-        public int type() {
-            return 6;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(6);
             out.putVarint(count);
         }
     }
@@ -113,12 +102,8 @@ public sealed interface CommandResult extends Encodable {
      */
     record BatchDone(boolean applied, List<Written> results) implements CommandResult {
         @Override
-        public int type() {
-            return 7;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(7);
             out.putBoolean(applied);
             out.putVarint(results.size());
             for (Written result : results) {
@@ -139,12 +124,8 @@ public sealed interface CommandResult extends Encodable {
      */
     record SessionOpened(long sessionId, long openedMillis) implements CommandResult {
         @Override
-        public int type() {
-            return 15;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(15);
             out.putVarint(sessionId);
             out.putVarint(openedMillis);
         }
@@ -156,8 +137,8 @@ public sealed interface CommandResult extends Encodable {
      */
     record SessionUnknown() implements CommandResult {
         @Override
-        public int type() {
-            return 9;
+        public void writeTo(ByteWriter out) {
+            out.putType(9);
         }
     }
 
@@ -167,8 +148,8 @@ public sealed interface CommandResult extends Encodable {
      */
     record OutcomeForgotten() implements CommandResult {
         @Override
-        public int type() {
-            return 10;
+        public void writeTo(ByteWriter out) {
+            out.putType(10);
         }
     }
 
@@ -180,12 +161,8 @@ public sealed interface CommandResult extends Encodable {
      */
     record WrongShard(long epoch) implements CommandResult {
         @Override
-        public int type() {
-            return 11;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(11);
             out.putVarint(epoch);
         }
     }
@@ -196,8 +173,8 @@ public sealed interface CommandResult extends Encodable {
      */
     record CrossSlot() implements CommandResult {
         @Override
-        public int type() {
-            return 12;
+        public void writeTo(ByteWriter out) {
+            out.putType(12);
         }
     }
 
@@ -208,12 +185,8 @@ public sealed interface CommandResult extends Encodable {
      */
     record TooLarge(long bytes) implements CommandResult {
         @Override
-        public int type() {
-            return 16;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(16);
             out.putVarint(bytes);
         }
     }
@@ -221,8 +194,8 @@ public sealed interface CommandResult extends Encodable {
     /** The command succeeded and has no return value. */
     record Done() implements CommandResult {
         @Override
-        public int type() {
-            return 13;
+        public void writeTo(ByteWriter out) {
+            out.putType(13);
         }
     }
 
@@ -233,12 +206,8 @@ public sealed interface CommandResult extends Encodable {
      */
     record ShardSplit(long index) implements CommandResult {
         @Override
-        public int type() {
-            return 14;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(14);
             out.putVarint(index);
         }
     }
@@ -251,12 +220,8 @@ public sealed interface CommandResult extends Encodable {
      */
     record Cleared(int first, int last) implements CommandResult {
         @Override
-        public int type() {
-            return 32;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(32);
             out.putVarint(first);
             out.putVarint(last);
         }
@@ -266,12 +231,8 @@ public sealed interface CommandResult extends Encodable {
     record Blocked(Blocker blocker) implements CommandResult {
 
         @Override
-        public int type() {
-            return 40;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(40);
             out.put(blocker);
         }
     }
@@ -282,12 +243,8 @@ public sealed interface CommandResult extends Encodable {
      */
     record Covered(int lastSlot) implements CommandResult {
         @Override
-        public int type() {
-            return 43;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(43);
             out.putVarint(lastSlot);
         }
     }

@@ -70,12 +70,8 @@ public sealed interface CoordinationCommand extends Command.OnSlot
         }
 
         @Override
-        public int type() {
-            return 64;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(64);
             out.putVarint(slot).putLong(session).put(ticket);
             out.putBytes(name).putBoolean(waits).putBytes(value);
         }
@@ -94,12 +90,8 @@ public sealed interface CoordinationCommand extends Command.OnSlot
         }
 
         @Override
-        public int type() {
-            return 65;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(65);
             out.putVarint(slot).putLong(session).putLong(ticket);
         }
     }
@@ -122,12 +114,8 @@ public sealed interface CoordinationCommand extends Command.OnSlot
         }
 
         @Override
-        public int type() {
-            return 66;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(66);
             SlotNumber.writeAll(out.putVarint(slot).putLong(session), tickets);
         }
     }
@@ -154,12 +142,8 @@ public sealed interface CoordinationCommand extends Command.OnSlot
         }
 
         @Override
-        public int type() {
-            return 67;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(67);
             SlotNumber.writeAll(out.putVarint(slot).putLong(session), records);
         }
     }
@@ -179,12 +163,8 @@ public sealed interface CoordinationCommand extends Command.OnSlot
         }
 
         @Override
-        public int type() {
-            return 68;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(68);
             out.putVarint(slot).putBytes(name);
         }
     }
@@ -219,12 +199,8 @@ public sealed interface CoordinationCommand extends Command.OnSlot
         }
 
         @Override
-        public int type() {
-            return 69;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(69);
             out.putVarint(slot).putLong(session).put(ticket).putBytes(key).putBytes(value);
         }
     }
@@ -251,12 +227,8 @@ public sealed interface CoordinationCommand extends Command.OnSlot
         }
 
         @Override
-        public int type() {
-            return 70;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(70);
             out.putVarint(slot);
         }
     }

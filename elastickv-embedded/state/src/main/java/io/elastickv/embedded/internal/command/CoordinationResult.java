@@ -18,12 +18,8 @@ public sealed interface CoordinationResult extends CommandResult.OfService {
     record Leased(long token) implements CoordinationResult {
 
         @Override
-        public int type() {
-            return 42;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(42);
             out.putZigzag(token);
         }
     }
@@ -36,12 +32,8 @@ public sealed interface CoordinationResult extends CommandResult.OfService {
      */
     record Renewed(int lastSlot, List<SlotNumber> lost) implements CoordinationResult {
         @Override
-        public int type() {
-            return 56;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(56);
             SlotNumber.writeAll(out.putVarint(lastSlot), lost);
         }
     }

@@ -30,12 +30,8 @@ public record DeleteUnchanged(int slot, List<byte[]> keys, List<Long> versions)
     }
 
     @Override
-    public int type() {
-        return 92;
-    }
-
-    @Override
-    public void writeBody(ByteWriter out) {
+    public void writeTo(ByteWriter out) {
+        out.putType(92);
         Fields.putKeys(out.putVarint(slot), keys);
         out.putEach(versions, out::putZigzag);
     }

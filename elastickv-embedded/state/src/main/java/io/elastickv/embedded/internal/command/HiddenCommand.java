@@ -38,12 +38,8 @@ public sealed interface HiddenCommand extends Command.OnSlot {
         }
 
         @Override
-        public int type() {
-            return 90;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(90);
             out.putVarint(slot).putByte(space);
         }
 
@@ -68,12 +64,8 @@ public sealed interface HiddenCommand extends Command.OnSlot {
         }
 
         @Override
-        public int type() {
-            return 91;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(91);
             out.putVarint(slot).putLong(collectionId).putZigzag(ownerVersion);
         }
 

@@ -40,12 +40,8 @@ public record LeaseCommand(int slot, byte[] name, Action action, Ticket ticket) 
     }
 
     @Override
-    public int type() {
-        return 45;
-    }
-
-    @Override
-    public void writeBody(ByteWriter out) {
+    public void writeTo(ByteWriter out) {
+        out.putType(45);
         out.putVarint(slot).putBytes(name).putByte(ACTIONS.indexOf(action)).put(ticket);
     }
 

@@ -41,12 +41,8 @@ public record LimitHistory(int slot, String node, List<String> replicas, long ma
     }
 
     @Override
-    public int type() {
-        return 49;
-    }
-
-    @Override
-    public void writeBody(ByteWriter out) {
+    public void writeTo(ByteWriter out) {
+        out.putType(49);
         out.putVarint(slot).putBytes(node.getBytes(UTF_8)).putVarint(replicas.size());
         replicas.forEach(replica -> out.putBytes(replica.getBytes(UTF_8)));
         out.putVarint(maxBytes).putVarint(maxAgeMillis);

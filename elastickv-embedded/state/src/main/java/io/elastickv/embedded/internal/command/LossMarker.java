@@ -25,12 +25,8 @@ public record LossMarker(long millis) implements Command.OnShard {
     }
 
     @Override
-    public int type() {
-        return 47;
-    }
-
-    @Override
-    public void writeBody(ByteWriter out) {
+    public void writeTo(ByteWriter out) {
+        out.putType(47);
         out.putZigzag(millis);
     }
 }

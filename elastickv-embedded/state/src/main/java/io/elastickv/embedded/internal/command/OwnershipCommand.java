@@ -62,12 +62,8 @@ public sealed interface OwnershipCommand extends Command.OnShard {
         }
 
         @Override
-        public int type() {
-            return 12;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(12);
             out.putVarint(expectedEpoch);
             out.putVarint(epoch);
             out.putVarint(firstSlot);
@@ -123,12 +119,8 @@ public sealed interface OwnershipCommand extends Command.OnShard {
         }
 
         @Override
-        public int type() {
-            return 13;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(13);
             out.putVarint(expectedEpoch);
             out.putVarint(epoch);
             out.putVarint(first);
@@ -174,12 +166,13 @@ public sealed interface OwnershipCommand extends Command.OnShard {
         }
 
         @Override
-        public int type() {
-            return 14;
+        public void writeTo(ByteWriter out) {
+            out.putType(14);
+            writeBody(out);
         }
 
-        @Override
-        public void writeBody(ByteWriter out) {
+        /** Writes the fields without the type code, for use inside another record. */
+        void writeBody(ByteWriter out) {
             out.putVarint(from);
             out.putVarint(epoch);
             out.putVarint(first);
@@ -224,12 +217,8 @@ public sealed interface OwnershipCommand extends Command.OnShard {
         }
 
         @Override
-        public int type() {
-            return 21;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(21);
             out.putVarint(attempt);
             out.putVarint(number);
             out.putBoolean(isLast);
@@ -319,12 +308,8 @@ public sealed interface OwnershipCommand extends Command.OnShard {
         }
 
         @Override
-        public int type() {
-            return 52;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(52);
             out.put(id).putVarint(number).putBoolean(isLast);
             out.putVarint(removedRanges.size()).putEach(removedRanges, out::put);
             Fields.putKeys(out, removedKeys);
@@ -358,12 +343,8 @@ public sealed interface OwnershipCommand extends Command.OnShard {
         }
 
         @Override
-        public int type() {
-            return 53;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(53);
             out.put(id);
         }
     }
@@ -390,12 +371,8 @@ public sealed interface OwnershipCommand extends Command.OnShard {
         }
 
         @Override
-        public int type() {
-            return 15;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(15);
             out.putVarint(epoch);
         }
     }
@@ -422,12 +399,8 @@ public sealed interface OwnershipCommand extends Command.OnShard {
         }
 
         @Override
-        public int type() {
-            return 16;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(16);
             out.putVarint(expectedEpoch);
             out.putVarint(epoch);
         }

@@ -121,12 +121,8 @@ public record Patch(
     }
 
     @Override
-    public int type() {
-        return TYPE;
-    }
-
-    @Override
-    public void writeBody(ByteWriter out) {
+    public void writeTo(ByteWriter out) {
+        out.putType(TYPE);
         base.writeBody(out.putBytes(key));
         out.putVarint(prefixLength).putBytes(middle).putVarint(suffixLength).put(expiry);
     }

@@ -28,12 +28,8 @@ public sealed interface RangeCommand extends Command.OnSlot {
         }
 
         @Override
-        public int type() {
-            return 50;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(50);
             out.putVarint(slot).put(keys);
         }
 

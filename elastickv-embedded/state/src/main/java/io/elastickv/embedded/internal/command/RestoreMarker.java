@@ -30,12 +30,8 @@ public record RestoreMarker(int slot, long millis) implements Command.OnSlot, St
     }
 
     @Override
-    public int type() {
-        return 48;
-    }
-
-    @Override
-    public void writeBody(ByteWriter out) {
+    public void writeTo(ByteWriter out) {
+        out.putType(48);
         out.putVarint(slot).putZigzag(millis);
     }
 }

@@ -86,12 +86,8 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         }
 
         @Override
-        public int type() {
-            return 40;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(40);
             batch.writeBody(out.put(id).putVarint(slot));
         }
 
@@ -137,12 +133,8 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         }
 
         @Override
-        public int type() {
-            return 41;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(41);
             batch.writeBody(putSlots(out.put(id), preparedSlots));
         }
 
@@ -177,12 +169,8 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         }
 
         @Override
-        public int type() {
-            return 42;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(42);
             out.put(id).putBoolean(abort);
         }
     }
@@ -209,12 +197,8 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         }
 
         @Override
-        public int type() {
-            return 43;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(43);
             out.put(id).putVarint(slot).putBoolean(commit);
         }
     }
@@ -245,12 +229,8 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         }
 
         @Override
-        public int type() {
-            return 44;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(44);
             out.put(id);
         }
     }
@@ -293,12 +273,8 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         }
 
         @Override
-        public int type() {
-            return 54;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(54);
             out.put(id).putVarint(parts.size()).putEach(parts, out::put);
         }
     }
@@ -351,12 +327,8 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         }
 
         @Override
-        public int type() {
-            return 55;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(55);
             putSlots(out.put(id), preparedSlots).putVarint(parts.size()).putEach(parts, out::put);
         }
     }
@@ -388,12 +360,8 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         }
 
         @Override
-        public int type() {
-            return 56;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(56);
             putSlots(out.put(id), slots).putBoolean(commit);
         }
     }
@@ -429,12 +397,8 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         }
 
         @Override
-        public int type() {
-            return 57;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(57);
             out.putVarint(slot);
             out.putVarint(running.size()).putEach(running, out::put);
             out.putVarint(finished.size()).putEach(finished, out::put);

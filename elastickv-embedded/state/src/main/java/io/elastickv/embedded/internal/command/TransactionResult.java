@@ -16,12 +16,8 @@ public sealed interface TransactionResult extends CommandResult.OfService {
     record Decided(boolean committed, boolean aborted, long millis) implements TransactionResult {
 
         @Override
-        public int type() {
-            return 41;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(41);
             out.putBoolean(committed).putBoolean(aborted).putVarint(millis);
         }
     }
@@ -37,12 +33,8 @@ public sealed interface TransactionResult extends CommandResult.OfService {
         }
 
         @Override
-        public int type() {
-            return 48;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(48);
             out.putVarint(firstSlot).putVarint(lastSlot);
         }
     }

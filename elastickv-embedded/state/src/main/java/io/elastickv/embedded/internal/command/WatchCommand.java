@@ -20,12 +20,8 @@ public record WatchCommand(int slot, KeySelector keys) implements HistoryCommand
     }
 
     @Override
-    public int type() {
-        return 46;
-    }
-
-    @Override
-    public void writeBody(ByteWriter out) {
+    public void writeTo(ByteWriter out) {
+        out.putType(46);
         out.putVarint(slot).put(keys);
     }
 }

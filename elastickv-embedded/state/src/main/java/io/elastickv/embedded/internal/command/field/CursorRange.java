@@ -7,9 +7,7 @@ import io.elastickv.embedded.internal.codec.Writable;
 /** The position up to which a watch has seen the changes of the slots from {@code first} to {@code last}. */
 public record CursorRange(int first, int last, ChangePosition position) implements Writable {
     public CursorRange {
-        if (first > last) {
-            throw new IllegalArgumentException("invalid slot range " + first + " to " + last);
-        }
+        Fields.checkSlotOrder(first, last);
     }
 
     @Override

@@ -7,16 +7,14 @@ import io.elastickv.embedded.internal.codec.Writable;
 public interface Encodable extends Writable {
 
     /**
-     * Returns the number that is written before the fields and tells the decoder which record type follows. A number is
-     * never reused for another type.
+     * Writes the {@linkplain ByteWriter#putType type code}, and then the fields, if there are any. A code is never
+     * reused for another type.
      */
-    int type();
-
-    /** Writes the fields, if there are any. */
-    default void writeBody(ByteWriter out) {}
-
     @Override
-    default void writeTo(ByteWriter out) {
-        writeBody(out.putByte(type()));
+    void writeTo(ByteWriter out);
+
+    /** Returns the type code, for diagnostics. This method encodes the whole record. */
+    default int type() {
+        return Byte.toUnsignedInt(ByteWriter.encode(this)[0]);
     }
 }

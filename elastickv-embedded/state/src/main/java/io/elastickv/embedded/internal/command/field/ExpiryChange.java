@@ -21,16 +21,16 @@ public sealed interface ExpiryChange extends Encodable {
     /** The key does not expire. */
     record Never() implements ExpiryChange {
         @Override
-        public int type() {
-            return 0;
+        public void writeTo(ByteWriter out) {
+            out.putType(0);
         }
     }
 
     /** The key keeps its current expiry. A new key does not expire. */
     record Keep() implements ExpiryChange {
         @Override
-        public int type() {
-            return 1;
+        public void writeTo(ByteWriter out) {
+            out.putType(1);
         }
     }
 
@@ -49,12 +49,8 @@ public sealed interface ExpiryChange extends Encodable {
         }
 
         @Override
-        public int type() {
-            return 2;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(2);
             out.putVarint(millis);
         }
     }
@@ -67,12 +63,8 @@ public sealed interface ExpiryChange extends Encodable {
      */
     record At(long epochMillis) implements ExpiryChange {
         @Override
-        public int type() {
-            return 3;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(3);
             out.putZigzag(epochMillis);
         }
     }

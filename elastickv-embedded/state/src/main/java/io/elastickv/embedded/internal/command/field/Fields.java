@@ -26,6 +26,20 @@ public final class Fields {
         return in.getVarint(ScanPosition.SLOTS - 1);
     }
 
+    /** Throws an {@link IllegalArgumentException} unless the number is a valid slot. */
+    public static void checkSlot(int slot) {
+        if (slot < 0 || slot >= ScanPosition.SLOTS) {
+            throw new IllegalArgumentException("invalid slot " + slot);
+        }
+    }
+
+    /** Throws an {@link IllegalArgumentException} if the first slot of a range comes after the last slot. */
+    public static void checkSlotOrder(int first, int last) {
+        if (first > last) {
+            throw new IllegalArgumentException("invalid slot range " + first + " to " + last);
+        }
+    }
+
     /** Checks that a byte identifies a space of hidden keys, or is 0 for the visible keys. */
     public static void checkSpace(byte space) {
         if (space < 0 || space > LAST_SPACE) {

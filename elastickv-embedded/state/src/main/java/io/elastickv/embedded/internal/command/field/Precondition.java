@@ -20,36 +20,32 @@ public sealed interface Precondition extends Encodable {
     /** Always true. */
     record Always() implements Precondition {
         @Override
-        public int type() {
-            return 0;
+        public void writeTo(ByteWriter out) {
+            out.putType(0);
         }
     }
 
     /** The key does not exist. */
     record Absent() implements Precondition {
         @Override
-        public int type() {
-            return 1;
+        public void writeTo(ByteWriter out) {
+            out.putType(1);
         }
     }
 
     /** The key exists. */
     record Present() implements Precondition {
         @Override
-        public int type() {
-            return 2;
+        public void writeTo(ByteWriter out) {
+            out.putType(2);
         }
     }
 
     /** The key exists with this version. */
     record VersionIs(long version) implements Precondition {
         @Override
-        public int type() {
-            return 3;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(3);
             out.putVarint(version);
         }
     }
@@ -66,12 +62,8 @@ public sealed interface Precondition extends Encodable {
         }
 
         @Override
-        public int type() {
-            return 4;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(4);
             out.putBytes(value);
         }
     }
@@ -83,11 +75,12 @@ public sealed interface Precondition extends Encodable {
      */
     record Unchanged(long version, long expiresAtMillis) implements Precondition {
         @Override
-        public int type() {
-            return 5;
+        public void writeTo(ByteWriter out) {
+            out.putType(5);
+            writeBody(out);
         }
 
-        @Override
+        /** Writes the fields without the type code, for use inside another record. */
         public void writeBody(ByteWriter out) {
             out.putVarint(version);
             out.putVarint(expiresAtMillis);
@@ -102,12 +95,8 @@ public sealed interface Precondition extends Encodable {
     record Held(long token) implements Precondition {
 
         @Override
-        public int type() {
-            return 6;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(6);
             out.putVarint(token);
         }
     }
@@ -158,12 +147,8 @@ public sealed interface Precondition extends Encodable {
         }
 
         @Override
-        public int type() {
-            return 7;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(7);
             out.put(keys).putVarint(count).putVarint(newestVersion);
             out.putVarint(expiresAtMillis).putLong(expiryChecksum);
         }
@@ -182,12 +167,8 @@ public sealed interface Precondition extends Encodable {
         }
 
         @Override
-        public int type() {
-            return 8;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(8);
             out.put(keys);
         }
     }
@@ -201,8 +182,8 @@ public sealed interface Precondition extends Encodable {
     record Unwatched() implements Precondition {
 
         @Override
-        public int type() {
-            return 9;
+        public void writeTo(ByteWriter out) {
+            out.putType(9);
         }
     }
 

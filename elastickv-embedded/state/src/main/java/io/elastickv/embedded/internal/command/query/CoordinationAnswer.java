@@ -25,12 +25,8 @@ public sealed interface CoordinationAnswer extends SlotAnswer.OfService {
     record Turn(long token, boolean stale, String owner) implements CoordinationAnswer {
 
         @Override
-        public int type() {
-            return 15;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(15);
             out.putZigzag(token).putBoolean(stale).putBytes(owner.getBytes(UTF_8));
         }
     }
@@ -48,12 +44,8 @@ public sealed interface CoordinationAnswer extends SlotAnswer.OfService {
     record News(int firstSlot, int lastSlot, long version, boolean urgent, List<TicketState> tickets)
             implements CoordinationAnswer {
         @Override
-        public int type() {
-            return 24;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(24);
             out.putVarint(firstSlot).putVarint(lastSlot).putVarint(version).putBoolean(urgent);
             out.putVarint(tickets.size());
             tickets.forEach(each -> out.putVarint(each.slot).putLong(each.id).putZigzag(each.token));
@@ -69,12 +61,13 @@ public sealed interface CoordinationAnswer extends SlotAnswer.OfService {
         public static final Holder NONE = new Holder(0, 0, "", new byte[0]);
 
         @Override
-        public int type() {
-            return 25;
+        public void writeTo(ByteWriter out) {
+            out.putType(25);
+            writeBody(out);
         }
 
-        @Override
-        public void writeBody(ByteWriter out) {
+        /** Writes the fields without the type code, for use inside another record. */
+        void writeBody(ByteWriter out) {
             out.putVarint(token)
                     .putVarint(permits)
                     .putBytes(owner.getBytes(UTF_8))
@@ -108,12 +101,8 @@ public sealed interface CoordinationAnswer extends SlotAnswer.OfService {
     /** A page of locks, and the position at which the next page starts. */
     record Locks(List<Lock> locks, int nextSlot, byte[] afterName) implements CoordinationAnswer {
         @Override
-        public int type() {
-            return 26;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(26);
             out.putVarint(locks.size()).putEach(locks, lock -> lock.write(out));
             out.putVarint(nextSlot).putBytes(afterName);
         }

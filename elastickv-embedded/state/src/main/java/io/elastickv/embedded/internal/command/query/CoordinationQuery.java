@@ -44,12 +44,8 @@ public sealed interface CoordinationQuery extends SlotQuery.OfService {
         }
 
         @Override
-        public int type() {
-            return 13;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(13);
             out.putVarint(slot).putBytes(name).putLong(ticket);
         }
     }
@@ -75,12 +71,8 @@ public sealed interface CoordinationQuery extends SlotQuery.OfService {
         }
 
         @Override
-        public int type() {
-            return 24;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(24);
             out.putVarint(slot).putLong(session);
             out.putVarint(firstSlot).putVarint(lastSlot).putVarint(afterVersion);
         }
@@ -117,12 +109,8 @@ public sealed interface CoordinationQuery extends SlotQuery.OfService {
         }
 
         @Override
-        public int type() {
-            return 25;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(25);
             out.putVarint(slot).putBytes(name).putZigzag(knownToken);
         }
     }
@@ -133,12 +121,8 @@ public sealed interface CoordinationQuery extends SlotQuery.OfService {
      */
     record Locks(int slot, byte[] afterName) implements CoordinationQuery {
         @Override
-        public int type() {
-            return 26;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(26);
             out.putVarint(slot).putBytes(afterName);
         }
     }

@@ -46,12 +46,8 @@ public record InventoryAnswer(int lastSlot, List<Item> items, boolean more) impl
     }
 
     @Override
-    public int type() {
-        return 34;
-    }
-
-    @Override
-    public void writeBody(ByteWriter out) {
+    public void writeTo(ByteWriter out) {
+        out.putType(34);
         out.putVarint(lastSlot).putVarint(items.size()).putEach(items, out::put).putBoolean(more);
     }
 

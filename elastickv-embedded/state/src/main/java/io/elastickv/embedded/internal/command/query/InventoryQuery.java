@@ -22,12 +22,8 @@ public record InventoryQuery(Subject subject, int slot, byte[] after) implements
     }
 
     @Override
-    public int type() {
-        return 34;
-    }
-
-    @Override
-    public void writeBody(ByteWriter out) {
+    public void writeTo(ByteWriter out) {
+        out.putType(34);
         out.putByte(SUBJECTS.indexOf(subject)).putVarint(slot).putBytes(after);
     }
 

@@ -38,12 +38,8 @@ public sealed interface KeyLockQuery extends Query.OnSlot {
         }
 
         @Override
-        public int type() {
-            return 40;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(40);
             Fields.putKeys(out.putVarint(slot).put(owner), shared);
             Fields.putKeys(out, exclusive);
             out.putBoolean(inOrder);
@@ -65,12 +61,8 @@ public sealed interface KeyLockQuery extends Query.OnSlot {
     record Release(int slot, TransactionId owner) implements KeyLockQuery {
 
         @Override
-        public int type() {
-            return 41;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(41);
             out.putVarint(slot).put(owner);
         }
 

@@ -16,12 +16,8 @@ import java.util.List;
  */
 public record KeyWaitAnswer(boolean known, int lastSlot, List<Long> changed) implements SlotAnswer.OfService {
     @Override
-    public int type() {
-        return 42;
-    }
-
-    @Override
-    public void writeBody(ByteWriter out) {
+    public void writeTo(ByteWriter out) {
+        out.putType(42);
         out.putBoolean(known).putVarint(lastSlot);
         out.putVarint(changed.size()).putEach(changed, ticket -> out.putVarint(ticket));
     }

@@ -50,12 +50,8 @@ public record KeyWaitQuery(int slot, long setId, long sequence, List<Item> added
     }
 
     @Override
-    public int type() {
-        return 42;
-    }
-
-    @Override
-    public void writeBody(ByteWriter out) {
+    public void writeTo(ByteWriter out) {
+        out.putType(42);
         out.putVarint(slot).putLong(setId).putVarint(sequence);
         out.putVarint(added.size()).putEach(added, out::put);
         out.putVarint(received.size()).putEach(received, ticket -> out.putVarint(ticket));

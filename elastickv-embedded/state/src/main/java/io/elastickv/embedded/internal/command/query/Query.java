@@ -23,12 +23,8 @@ public sealed interface Query extends Encodable {
         }
 
         @Override
-        public int type() {
-            return 1;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(1);
             out.putBytes(key);
         }
     }
@@ -41,12 +37,8 @@ public sealed interface Query extends Encodable {
         }
 
         @Override
-        public int type() {
-            return 2;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(2);
             out.putBytes(key);
         }
     }
@@ -68,12 +60,8 @@ public sealed interface Query extends Encodable {
         }
 
         @Override
-        public int type() {
-            return 3;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(3);
             Fields.putKeys(out, keys);
         }
     }
@@ -93,12 +81,8 @@ public sealed interface Query extends Encodable {
         }
 
         @Override
-        public int type() {
-            return 4;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(4);
             out.putLong(cursor);
             out.putVarint(limit);
         }
@@ -110,8 +94,8 @@ public sealed interface Query extends Encodable {
      */
     record Size() implements Query {
         @Override
-        public int type() {
-            return 5;
+        public void writeTo(ByteWriter out) {
+            out.putType(5);
         }
     }
 
@@ -122,16 +106,12 @@ public sealed interface Query extends Encodable {
     record SlotSize(int slot) implements Query {
 
         public SlotSize {
-            checkSlot(slot);
+            Fields.checkSlot(slot);
         }
 
         @Override
-        public int type() {
-            return 6;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(6);
             out.putVarint(slot);
         }
     }
@@ -144,17 +124,13 @@ public sealed interface Query extends Encodable {
     record SlotKeys(int slot, int limit) implements Query {
 
         public SlotKeys {
-            checkSlot(slot);
+            Fields.checkSlot(slot);
             checkLimit(limit);
         }
 
         @Override
-        public int type() {
-            return 7;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(7);
             out.putVarint(slot);
             out.putVarint(limit);
         }
@@ -167,12 +143,8 @@ public sealed interface Query extends Encodable {
      */
     record RandomKey(long seed) implements Query {
         @Override
-        public int type() {
-            return 8;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(8);
             out.putLong(seed);
         }
     }
@@ -188,20 +160,14 @@ public sealed interface Query extends Encodable {
     record CountSlots(int first, int last) implements Query {
 
         public CountSlots {
-            checkSlot(first);
-            checkSlot(last);
-            if (first > last) {
-                throw new IllegalArgumentException("invalid slot range " + first + " to " + last);
-            }
+            Fields.checkSlot(first);
+            Fields.checkSlot(last);
+            Fields.checkSlotOrder(first, last);
         }
 
         @Override
-        public int type() {
-            return 9;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(9);
             out.putVarint(first);
             out.putVarint(last);
         }
@@ -213,12 +179,6 @@ public sealed interface Query extends Encodable {
     /** A query that names its slot explicitly. */
     sealed interface OnSlot extends Query permits SlotQuery, RangeQuery, KeyLockQuery {
         int slot();
-    }
-
-    private static void checkSlot(int slot) {
-        if (slot < 0 || slot >= ScanPosition.SLOTS) {
-            throw new IllegalArgumentException("invalid slot " + slot);
-        }
     }
 
     private static void checkLimit(int limit) {

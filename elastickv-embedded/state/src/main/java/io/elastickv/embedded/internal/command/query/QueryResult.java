@@ -24,12 +24,8 @@ public sealed interface QueryResult extends Encodable {
      */
     record Value(@Nullable StoredValue value) implements QueryResult {
         @Override
-        public int type() {
-            return 1;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(1);
             StoredValue.writeNullable(value, out);
         }
     }
@@ -46,12 +42,8 @@ public sealed interface QueryResult extends Encodable {
     record Described(boolean exists, long version, int valueLength, long expiresAtMillis, long timeToLiveMillis)
             implements QueryResult {
         @Override
-        public int type() {
-            return 2;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(2);
             out.putBoolean(exists);
             out.putVarint(version);
             out.putVarint(valueLength);
@@ -77,12 +69,8 @@ public sealed interface QueryResult extends Encodable {
      */
     record Values(List<@Nullable StoredValue> values, boolean atomic) implements QueryResult {
         @Override
-        public int type() {
-            return 3;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(3);
             out.putBoolean(atomic);
             out.putVarint(values.size());
             for (StoredValue value : values) {
@@ -110,12 +98,8 @@ public sealed interface QueryResult extends Encodable {
      */
     record Page(List<byte[]> keys, long nextCursor) implements QueryResult {
         @Override
-        public int type() {
-            return 4;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(4);
             Fields.putKeys(out, keys);
             out.putLong(nextCursor);
         }
@@ -128,12 +112,8 @@ public sealed interface QueryResult extends Encodable {
      */
     record Count(long count) implements QueryResult {
         @Override
-        public int type() {
-            return 5;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(5);
             out.putVarint(count);
         }
     }
@@ -141,12 +121,8 @@ public sealed interface QueryResult extends Encodable {
     /** A list of keys. */
     record Keys(List<byte[]> keys) implements QueryResult {
         @Override
-        public int type() {
-            return 6;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(6);
             Fields.putKeys(out, keys);
         }
     }
@@ -159,12 +135,8 @@ public sealed interface QueryResult extends Encodable {
      */
     record WrongShard(long epoch) implements QueryResult {
         @Override
-        public int type() {
-            return 7;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(7);
             out.putVarint(epoch);
         }
     }
@@ -181,12 +153,8 @@ public sealed interface QueryResult extends Encodable {
      */
     record NeedsTime(long millis) implements QueryResult {
         @Override
-        public int type() {
-            return 8;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(8);
             out.putVarint(millis);
         }
     }
@@ -199,12 +167,8 @@ public sealed interface QueryResult extends Encodable {
      */
     record Counted(long count, int last) implements QueryResult {
         @Override
-        public int type() {
-            return 9;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(9);
             out.putVarint(count);
             out.putVarint(last);
         }
@@ -216,8 +180,8 @@ public sealed interface QueryResult extends Encodable {
      */
     record TooLarge() implements QueryResult {
         @Override
-        public int type() {
-            return 10;
+        public void writeTo(ByteWriter out) {
+            out.putType(10);
         }
     }
 
@@ -225,12 +189,8 @@ public sealed interface QueryResult extends Encodable {
     record Blocked(Blocker blocker) implements QueryResult {
 
         @Override
-        public int type() {
-            return 11;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(11);
             out.put(blocker);
         }
     }
@@ -245,12 +205,8 @@ public sealed interface QueryResult extends Encodable {
     record Locked(boolean granted, boolean contended) implements QueryResult {
 
         @Override
-        public int type() {
-            return 40;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(40);
             out.putBoolean(granted).putBoolean(contended);
         }
     }

@@ -38,12 +38,13 @@ public record RangePage(List<Item> items, byte @Nullable [] resumeKey, int lastS
     }
 
     @Override
-    public int type() {
-        return 16;
+    public void writeTo(ByteWriter out) {
+        out.putType(16);
+        writeBody(out);
     }
 
-    @Override
-    public void writeBody(ByteWriter out) {
+    /** Writes the fields without the type code, for use inside another record. */
+    void writeBody(ByteWriter out) {
         out.putVarint(items.size()).putEach(items, out::put);
         KeyBounds.putOptional(out, resumeKey).putVarint(lastSlot);
     }

@@ -63,12 +63,13 @@ public sealed interface RangeQuery extends Query.OnSlot {
         }
 
         @Override
-        public int type() {
-            return 14;
+        public void writeTo(ByteWriter out) {
+            out.putType(14);
+            writeBody(out);
         }
 
-        @Override
-        public void writeBody(ByteWriter out) {
+        /** Writes the fields without the type code, for use inside another record. */
+        void writeBody(ByteWriter out) {
             out.putVarint(slot).put(keys);
             out.putBoolean(reverse).putVarint(limit).putVarint(asOfMillis);
         }
@@ -92,12 +93,8 @@ public sealed interface RangeQuery extends Query.OnSlot {
         }
 
         @Override
-        public int type() {
-            return 15;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(15);
             out.putVarint(slot).put(keys).putVarint(asOfMillis);
         }
 
@@ -122,18 +119,14 @@ public sealed interface RangeQuery extends Query.OnSlot {
         public static final int MAX_ENTRIES = 8_192;
 
         public MapPage {
-            checkSlots(slot, lastSlot);
+            Fields.checkSlotOrder(slot, lastSlot);
             checkLimit(limit, MAX_ENTRIES);
             checkLimit(maxBytes, Page.MAX_BYTES);
         }
 
         @Override
-        public int type() {
-            return 16;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(16);
             out.putVarint(slot).putVarint(lastSlot).put(keys);
             out.putBoolean(reverse).putVarint(limit).putVarint(maxBytes).putBoolean(withValues);
         }
@@ -158,27 +151,17 @@ public sealed interface RangeQuery extends Query.OnSlot {
      */
     record MapCount(int slot, int lastSlot, KeyBounds keys) implements RangeQuery {
         public MapCount {
-            checkSlots(slot, lastSlot);
+            Fields.checkSlotOrder(slot, lastSlot);
         }
 
         @Override
-        public int type() {
-            return 17;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(17);
             out.putVarint(slot).putVarint(lastSlot).put(keys);
         }
 
         static MapCount read(ByteReader in) {
             return new MapCount(Fields.slot(in), Fields.slot(in), KeyBounds.read(in));
-        }
-    }
-
-    private static void checkSlots(int first, int last) {
-        if (first > last) {
-            throw new IllegalArgumentException("invalid slot range " + first + " to " + last);
         }
     }
 

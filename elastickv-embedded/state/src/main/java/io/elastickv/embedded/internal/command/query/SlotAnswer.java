@@ -22,12 +22,8 @@ public sealed interface SlotAnswer extends QueryResult.OnSlot {
     record Entries(long count, List<MergeChunk.Entry> entries, int nextSlot, byte[] afterKey) implements SlotAnswer {
 
         @Override
-        public int type() {
-            return 12;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(12);
             out.putVarint(count).putVarint(entries.size()).putEach(entries, out::put);
             out.putVarint(nextSlot).putBytes(afterKey);
         }
@@ -76,12 +72,8 @@ public sealed interface SlotAnswer extends QueryResult.OnSlot {
         }
 
         @Override
-        public int type() {
-            return 13;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(13);
             out.putByte(STATUSES.indexOf(status)).putVarint(parts.size()).putEach(parts, out::put);
         }
 

@@ -25,12 +25,8 @@ public sealed interface SlotQuery extends Query.OnSlot {
         }
 
         @Override
-        public int type() {
-            return 10;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(10);
             out.putVarint(slot)
                     .putBytes(afterKey)
                     .putVarint(lastSlot)
@@ -63,12 +59,8 @@ public sealed interface SlotQuery extends Query.OnSlot {
         }
 
         @Override
-        public int type() {
-            return 11;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(11);
             out.put(keys).putVarint(ranges.size()).putEach(ranges, out::put).putBoolean(large);
         }
 

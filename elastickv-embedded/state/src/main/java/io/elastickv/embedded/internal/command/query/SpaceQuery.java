@@ -20,12 +20,8 @@ public record SpaceQuery(byte space, Query query) implements Query.OnSpace {
     }
 
     @Override
-    public int type() {
-        return 43;
-    }
-
-    @Override
-    public void writeBody(ByteWriter out) {
+    public void writeTo(ByteWriter out) {
+        out.putType(43);
         out.putByte(space).put(query);
     }
 

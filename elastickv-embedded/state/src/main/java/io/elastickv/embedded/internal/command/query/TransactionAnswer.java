@@ -34,12 +34,8 @@ public sealed interface TransactionAnswer extends SlotAnswer.OfService {
         }
 
         @Override
-        public int type() {
-            return 14;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(14);
             out.putVarint(version).putVarint(keys.size()).putEach(keys, out::put);
         }
 
@@ -126,12 +122,8 @@ public sealed interface TransactionAnswer extends SlotAnswer.OfService {
         }
 
         @Override
-        public int type() {
-            return 18;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(18);
             out.putVarint(version).putVarint(nowMillis).putVarint(keys.size()).putEach(keys, out::put);
             out.putBoolean(page != null);
             if (page != null) {
@@ -160,12 +152,8 @@ public sealed interface TransactionAnswer extends SlotAnswer.OfService {
      */
     record Divided(int lastSlot) implements TransactionAnswer {
         @Override
-        public int type() {
-            return 19;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(19);
             out.putVarint(lastSlot);
         }
     }

@@ -25,12 +25,8 @@ public sealed interface TransactionQuery extends SlotQuery.OfService {
     record Observe(int slot, List<byte[]> keys, boolean withValues, boolean yields) implements TransactionQuery {
 
         @Override
-        public int type() {
-            return 12;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(12);
             Fields.putKeys(out.putVarint(slot), keys);
             out.putBoolean(withValues).putBoolean(yields);
         }
@@ -65,10 +61,13 @@ public sealed interface TransactionQuery extends SlotQuery.OfService {
         public static final long NO_VERSION = -1;
 
         public Read {
-            if (slot > lastSlot) {
-                throw new IllegalArgumentException("invalid slot range " + slot + " to " + lastSlot);
-            }
+            Fields.checkSlotOrder(slot, lastSlot);
             keys.forEach(CommandLimits::checkKey);
+        }
+
+        /** Returns a query for the versions and lengths of keys in one slot, without their values. */
+        public static Read ofMetadata(int slot, List<byte[]> keys) {
+            return new Read(slot, slot, keys, 0, null, List.of(), NO_VERSION, 0);
         }
 
         /** Returns the query that is sent after {@link QueryResult.NeedsTime}; see {@link RangeQuery.InSlot#asOf}. */
@@ -77,12 +76,8 @@ public sealed interface TransactionQuery extends SlotQuery.OfService {
         }
 
         @Override
-        public int type() {
-            return 18;
-        }
-
-        @Override
-        public void writeBody(ByteWriter out) {
+        public void writeTo(ByteWriter out) {
+            out.putType(18);
             Fields.putKeys(out.putVarint(slot).putVarint(lastSlot), keys);
             out.putVarint(maxValueBytes).putBoolean(page != null);
             if (page != null) {
