@@ -121,17 +121,6 @@ public final class ListValue {
 
     /** Returns the elements from a position on, as described for {@link CountedTree#from}. */
     public Iterator<byte[]> from(long index, boolean reverse) {
-        Iterator<Entry> entries = elements.from(index, reverse);
-        return new Iterator<>() {
-            @Override
-            public boolean hasNext() {
-                return entries.hasNext();
-            }
-
-            @Override
-            public byte[] next() {
-                return entries.next().value();
-            }
-        };
+        return new MappedIterator<>(elements.from(index, reverse), Entry::value);
     }
 }

@@ -74,17 +74,7 @@ public final class SetValue {
             members.sort(Comparator.comparingLong(SetValue::parseInteger));
             return members.iterator();
         }
-        return new Iterator<>() {
-            @Override
-            public boolean hasNext() {
-                return entries.hasNext();
-            }
-
-            @Override
-            public byte[] next() {
-                return entries.next().key();
-            }
-        };
+        return new MappedIterator<>(entries, Entry::key);
     }
 
     /** Visits some members and returns the next cursor, as described for {@link FieldTable#scan}. */

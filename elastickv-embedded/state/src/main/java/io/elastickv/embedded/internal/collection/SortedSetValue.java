@@ -136,18 +136,7 @@ public final class SortedSetValue {
 
     /** Returns the members from a position on, as described for {@link CountedTree#from}. */
     public Iterator<Scored> from(long index, boolean reverse) {
-        Iterator<Entry> entries = order.from(index, reverse);
-        return new Iterator<>() {
-            @Override
-            public boolean hasNext() {
-                return entries.hasNext();
-            }
-
-            @Override
-            public Scored next() {
-                return decode(entries.next());
-            }
-        };
+        return new MappedIterator<>(order.from(index, reverse), SortedSetValue::decode);
     }
 
     /** Removes the members from position {@code from} up to, but not including, position {@code to}. */

@@ -92,6 +92,14 @@ public final class AppliedState {
         return next;
     }
 
+    /**
+     * Returns the state that follows a change of the shard's slots or stores. The new state keeps the client sessions,
+     * the version offset and the watch histories.
+     */
+    AppliedState successor(long newEpoch, SlotRanges slots, ShardStore entries, @Nullable GivenChunk away) {
+        return new AppliedState(newEpoch, slots, entries, sessions, meter, versionOffset, away, system);
+    }
+
     boolean isPlaceholder() {
         return placeholder;
     }
@@ -140,10 +148,7 @@ public final class AppliedState {
                 epoch,
                 owned,
                 capture.apply(store),
-                sessions.capture(),
-                sessions.limitsOfLog(),
-                arriving,
-                copy,
+                new SessionsPart.Contents(sessions, arriving, copy),
                 versionOffset,
                 given == null ? null : given.slots(),
                 given == null ? null : capture.apply(given.store()));

@@ -146,15 +146,7 @@ final class ChunkReceiver {
      */
     private AppliedState widen(AppliedState present, int last) {
         discardCopy(present);
-        AppliedState wide = new AppliedState(
-                present.epoch,
-                present.owned,
-                present.store.widen(last),
-                present.sessions,
-                meter,
-                present.versionOffset,
-                null,
-                present.system);
+        AppliedState wide = present.successor(present.epoch, present.owned, present.store.widen(last), null);
         machine.replaceState(wide);
         return wide;
     }

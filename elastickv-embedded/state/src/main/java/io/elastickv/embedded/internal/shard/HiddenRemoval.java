@@ -13,10 +13,10 @@ import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.util.function.IntToLongFunction;
 
 /**
- * Applies a {@link HiddenCommand}. The constants of this class affect the replicated state, so changing a constant
- * changes how the log is applied.
+ * Applies a {@link HiddenCommand} for a slot that the shard owns. No transaction may hold a conflicting lock. The
+ * constants of this class affect the replicated state, so changing a constant changes how the log is applied.
  */
-final class HiddenRemoval {
+final class HiddenRemoval implements HiddenCommand.Handler {
     /** A command that clears a space stops at the end of the slot in which the work reaches this amount. */
     private static final int MAX_WORK = 32_768;
 
@@ -31,22 +31,8 @@ final class HiddenRemoval {
         this.store = store;
     }
 
-    /** Applies a command for a slot that the shard owns. No transaction may hold a conflicting lock. */
-    CommandResult execute(HiddenCommand command) {
-        return command.applyTo(new HiddenCommand.Handler() {
-            @Override
-            public CommandResult apply(HiddenCommand.ClearSpace clear) {
-                return clear(clear.slot(), clear.space());
-            }
-
-            @Override
-            public CommandResult apply(HiddenCommand.DropPages drop) {
-                return drop(drop);
-            }
-        });
-    }
-
-    private CommandResult drop(HiddenCommand.DropPages drop) {
+    @Override
+    public CommandResult apply(HiddenCommand.DropPages drop) {
         int slot = drop.slot();
         byte[] ownerKey = Footprint.ownerOf(drop);
         EntryInfo owner = store.describe(slot, ownerKey);
@@ -62,9 +48,10 @@ final class HiddenRemoval {
         return new CommandResult.Count(count + 1);
     }
 
-    private CommandResult clear(int first, byte space) {
-        system.feeds.restart(space);
-        return forSlots(first, space, slot -> clearSlot(slot, space));
+    @Override
+    public CommandResult apply(HiddenCommand.ClearSpace clear) {
+        system.feeds.restart(clear.space());
+        return forSlots(clear.slot(), clear.space(), slot -> clearSlot(slot, clear.space()));
     }
 
     /** Loads the data that a command will read. May be called from any thread. */

@@ -74,10 +74,7 @@ public final class LoadedState implements AutoCloseable {
                 manifest.epoch(),
                 ownedIn(manifest),
                 store.beginCapture(unchanging),
-                remembered.sessions().capture(),
-                remembered.sessions().limitsOfLog(),
-                remembered.arriving(),
-                remembered.copy(),
+                remembered,
                 manifest.versionOffset(),
                 manifest.given(),
                 given == null ? null : given.beginCapture(unchanging));

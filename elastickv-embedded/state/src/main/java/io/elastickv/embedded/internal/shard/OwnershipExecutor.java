@@ -145,19 +145,10 @@ final class OwnershipExecutor {
         }
         receiver.discardCopy(present);
         present.system.feeds.divideBefore(slot);
-        long offset = present.versionOffset;
         // Publish the shard's smaller slot range first, and only then move the other slots' data to the new shard's
         // store. A concurrent read that finds its data gone is retried. The retry must see that this shard no longer
         // owns the slot.
-        machine.replaceState(new AppliedState(
-                split.epoch(),
-                owned.below(slot),
-                present.store,
-                present.sessions,
-                meter,
-                offset,
-                null,
-                present.system));
+        machine.replaceState(present.successor(split.epoch(), owned.below(slot), present.store, null));
         ShardStore rightStore = present.store.split(slot);
         LoadMeter rightMeter = meter.split(slot);
         AppliedState right = new AppliedState(
@@ -166,7 +157,7 @@ final class OwnershipExecutor {
                 rightStore,
                 present.sessions.copy(),
                 rightMeter,
-                offset,
+                present.versionOffset,
                 null,
                 present.system);
         ShardStateMachine child = new ShardStateMachine(machine, split.newShard(), right, rightMeter, index);
@@ -197,15 +188,7 @@ final class OwnershipExecutor {
         // shard uses from now on. The old store is set aside with the given slots.
         ShardStore kept = all ? present.store.newEmpty(give.last(), give.last()) : present.store.split(give.last() + 1);
         SlotRanges left = all ? SlotRanges.NONE : owned.from(give.last() + 1);
-        machine.replaceState(new AppliedState(
-                give.epoch(),
-                left,
-                kept,
-                present.sessions,
-                meter,
-                present.versionOffset,
-                new GivenChunk(slots, present.store),
-                present.system));
+        machine.replaceState(present.successor(give.epoch(), left, kept, new GivenChunk(slots, present.store)));
         meter.cover(all ? give.last() : left.first(), owned.last());
         host.ownerChanged(machine);
         return DONE;
@@ -277,15 +260,7 @@ final class OwnershipExecutor {
         if (given.slots().epoch() != drop.epoch()) {
             return new CommandResult.WrongShard(present.epoch);
         }
-        machine.replaceState(new AppliedState(
-                present.epoch,
-                present.owned,
-                present.store,
-                present.sessions,
-                meter,
-                present.versionOffset,
-                null,
-                present.system));
+        machine.replaceState(present.successor(present.epoch, present.owned, present.store, null));
         machine.discard(given.store(), "the slots that were handed to another shard were deleted");
         return DONE;
     }

@@ -58,9 +58,9 @@ final class ServiceExecutor {
             return onData(change);
         } else if (command instanceof HiddenCommand removal) {
             Blocker blocker = system.intents.admit(removal);
-            return blocker == null ? hidden.execute(removal) : new CommandResult.Blocked(blocker);
+            return blocker == null ? removal.applyTo(hidden) : new CommandResult.Blocked(blocker);
         } else if (command instanceof TransactionCommand step) {
-            return transactions.execute(step);
+            return step.applyTo(transactions);
         }
         return system.feeds.execute((HistoryCommand) command);
     }

@@ -99,23 +99,16 @@ final class SessionsPart implements CheckpointSource.Part {
     /** Whether the sections before the sessions are written. Used only by the thread that writes the checkpoint. */
     private boolean hasBegun;
 
-    SessionsPart(
-            StateCapture owner,
-            SlotSpan slots,
-            long index,
-            List<SessionStore.Captured> sessions,
-            @Nullable SessionLimits limits,
-            ArrivingChunk arriving,
-            @Nullable PartialCopy copy) {
-        this.copy = copy;
-        this.limits = limits;
-        this.arriving = arriving;
+    SessionsPart(StateCapture owner, SlotSpan slots, long index, Contents contents) {
+        this.copy = contents.copy();
+        this.limits = contents.sessions().limitsOfLog();
+        this.arriving = contents.arriving();
         int withoutCopy = limits == null && arriving.parts().isEmpty() ? 1 : LIMITS_VERSION;
         this.version = copy == null ? withoutCopy : COPY_VERSION;
         this.owner = owner;
         this.slots = slots;
         this.index = index;
-        this.sessions = sessions;
+        this.sessions = contents.sessions().capture();
     }
 
     /**

@@ -1,7 +1,5 @@
 package io.elastickv.embedded.internal.shard;
 
-import io.elastickv.embedded.internal.shard.session.SessionLimits;
-import io.elastickv.embedded.internal.shard.session.SessionStore;
 import io.elastickv.embedded.internal.storage.StoreCapture;
 import io.elastickv.embedded.internal.storage.checkpoint.CaptureFailedException;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointSource;
@@ -34,9 +32,7 @@ public final class StateCapture implements CheckpointSource, AutoCloseable {
     /**
      * Creates a copy-on-write view.
      *
-     * @param limits the session limits that a log entry has set, or null if none has
-     * @param arriving the parts received so far of an incomplete data transfer in a merge
-     * @param copy the progress of a merge that is copying slots into the store, or null if there is no such merge
+     * @param contents the client sessions, which this constructor captures, and the progress of a merge
      * @param givenStore the view of the slots in {@code given}, which were handed to another shard, or null if there
      *     are no such slots
      */
@@ -45,10 +41,7 @@ public final class StateCapture implements CheckpointSource, AutoCloseable {
             long epoch,
             SlotRanges owned,
             StoreCapture store,
-            List<SessionStore.Captured> sessions,
-            @Nullable SessionLimits limits,
-            ArrivingChunk arriving,
-            @Nullable PartialCopy copy,
+            SessionsPart.Contents contents,
             long versionOffset,
             @Nullable GivenSlots given,
             @Nullable StoreCapture givenStore) {
@@ -62,7 +55,7 @@ public final class StateCapture implements CheckpointSource, AutoCloseable {
                 .toList();
         this.store = store;
         SlotSpan span = owned.isEmpty() ? new SlotSpan(0, 0) : new SlotSpan(owned.first(), owned.last());
-        SessionsPart remembered = new SessionsPart(this, span, index, sessions, limits, arriving, copy);
+        SessionsPart remembered = new SessionsPart(this, span, index, contents);
         this.sessionsVersion = remembered.version();
         parts.add(remembered);
         if (givenStore != null) {

@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Applies the steps of a two-phase commit. The caller has checked that the shard owns all slots of the command. */
-final class TransactionExecutor {
+final class TransactionExecutor implements TransactionCommand.Handler {
     private static final CommandResult DONE = new CommandResult.Done();
     private static final CommandResult REQUIREMENTS_MET = new CommandResult.BatchDone(true, List.of());
 
@@ -28,61 +28,56 @@ final class TransactionExecutor {
         this.data = data;
     }
 
-    CommandResult execute(TransactionCommand command) {
-        return command.applyTo(new TransactionCommand.Handler() {
-            @Override
-            public CommandResult apply(TransactionCommand.PrepareSlots prepare) {
-                return prepare(prepare, prepare.id(), prepare.parts(), false);
-            }
+    @Override
+    public CommandResult apply(TransactionCommand.PrepareSlots prepare) {
+        return prepare(prepare, prepare.id(), prepare.parts(), false);
+    }
 
-            @Override
-            public CommandResult apply(TransactionCommand.CommitSlots commit) {
-                return commit.preparedSlots().isEmpty()
-                        ? applyAll(commit, commit.parts())
-                        : decide(commit, commit.id(), commit.preparedSlots(), commit.parts());
-            }
+    @Override
+    public CommandResult apply(TransactionCommand.CommitSlots commit) {
+        return commit.preparedSlots().isEmpty()
+                ? applyAll(commit, commit.parts())
+                : decide(commit, commit.id(), commit.preparedSlots(), commit.parts());
+    }
 
-            @Override
-            public CommandResult apply(TransactionCommand.FinishSlots finish) {
-                finish.slots().forEach(slot -> finish(finish.id(), slot, finish.commit()));
-                return DONE;
-            }
+    @Override
+    public CommandResult apply(TransactionCommand.FinishSlots finish) {
+        finish.slots().forEach(slot -> finish(finish.id(), slot, finish.commit()));
+        return DONE;
+    }
 
-            @Override
-            public CommandResult apply(TransactionCommand.Heartbeat heartbeat) {
-                heartbeat.running().forEach(id -> keepAlive(id));
-                heartbeat.finished().forEach(system.decisions::forget);
-                return DONE;
-            }
+    @Override
+    public CommandResult apply(TransactionCommand.Heartbeat heartbeat) {
+        heartbeat.running().forEach(id -> keepAlive(id));
+        heartbeat.finished().forEach(system.decisions::forget);
+        return DONE;
+    }
 
-            @Override
-            public CommandResult apply(TransactionCommand.Resolve resolve) {
-                return system.decisions.resolve(resolve.id(), resolve.abort());
-            }
+    @Override
+    public CommandResult apply(TransactionCommand.Resolve resolve) {
+        return system.decisions.resolve(resolve.id(), resolve.abort());
+    }
 
-            @Override
-            public CommandResult apply(TransactionCommand.Prepare prepare) {
-                return prepare(prepare, prepare.id(), List.of(new Part(prepare.slot(), prepare.batch())), true);
-            }
+    @Override
+    public CommandResult apply(TransactionCommand.Prepare prepare) {
+        return prepare(prepare, prepare.id(), List.of(new Part(prepare.slot(), prepare.batch())), true);
+    }
 
-            @Override
-            public CommandResult apply(TransactionCommand.Commit commit) {
-                return decide(
-                        commit, commit.id(), commit.preparedSlots(), List.of(new Part(commit.slot(), commit.batch())));
-            }
+    @Override
+    public CommandResult apply(TransactionCommand.Commit commit) {
+        return decide(commit, commit.id(), commit.preparedSlots(), List.of(new Part(commit.slot(), commit.batch())));
+    }
 
-            @Override
-            public CommandResult apply(TransactionCommand.Finish finish) {
-                finish(finish.id(), finish.slot(), finish.commit());
-                return DONE;
-            }
+    @Override
+    public CommandResult apply(TransactionCommand.Finish finish) {
+        finish(finish.id(), finish.slot(), finish.commit());
+        return DONE;
+    }
 
-            @Override
-            public CommandResult apply(TransactionCommand.Forget forget) {
-                system.decisions.forget(forget.id());
-                return DONE;
-            }
-        });
+    @Override
+    public CommandResult apply(TransactionCommand.Forget forget) {
+        system.decisions.forget(forget.id());
+        return DONE;
     }
 
     private void keepAlive(TransactionId id) {

@@ -78,23 +78,6 @@ public record CheckpointManifest(
             + CheckpointFormat.MAX_FILES * FILE_BYTES
             + Integer.BYTES;
 
-    /**
-     * Creates a manifest for a shard that has not taken part in a shard merge. The file of client sessions has format
-     * version 1.
-     */
-    public CheckpointManifest(
-            int group,
-            long index,
-            long term,
-            byte[] configuration,
-            long epoch,
-            List<SlotSpan> slots,
-            long logTimeMillis,
-            long keys,
-            List<CheckpointFile> files) {
-        this(group, index, term, configuration, epoch, slots, logTimeMillis, keys, files, 0, null, 1);
-    }
-
     /** Copies the lists and checks that the components are consistent with each other. */
     public CheckpointManifest {
         slots = List.copyOf(slots);
@@ -166,6 +149,23 @@ public record CheckpointManifest(
 
     String name() {
         return CheckpointFormat.manifestName(index);
+    }
+
+    /** Returns a manifest of the same state in other files, whose sessions file has the given format version. */
+    CheckpointManifest withFiles(List<CheckpointFile> others, int version) {
+        return new CheckpointManifest(
+                group,
+                index,
+                term,
+                configuration,
+                epoch,
+                slots,
+                logTimeMillis,
+                keys,
+                others,
+                versionOffset,
+                given,
+                version);
     }
 
     /** Returns the encoded manifest, including its format version and checksum. */

@@ -79,19 +79,7 @@ public final class StagedCheckpoint {
             localFiles.add(numbered);
             received.add(new BitSet());
         }
-        this.manifest = new CheckpointManifest(
-                remoteManifest.group(),
-                remoteManifest.index(),
-                remoteManifest.term(),
-                remoteManifest.configuration(),
-                remoteManifest.epoch(),
-                remoteManifest.slots(),
-                remoteManifest.logTimeMillis(),
-                remoteManifest.keys(),
-                localFiles,
-                remoteManifest.versionOffset(),
-                remoteManifest.given(),
-                remoteManifest.sessionsVersion());
+        this.manifest = remoteManifest.withFiles(localFiles, remoteManifest.sessionsVersion());
         this.open = new @Nullable NodeFile[localFiles.size()];
         this.unsynced = new long[localFiles.size()];
     }

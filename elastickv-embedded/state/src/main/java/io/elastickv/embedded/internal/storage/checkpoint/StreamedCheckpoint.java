@@ -40,19 +40,7 @@ public final class StreamedCheckpoint {
             generator.advance(Long.MAX_VALUE, Long.MAX_VALUE);
             files.add(generator.out.describe(part, files.size() + 1L));
         }
-        this.manifest = new CheckpointManifest(
-                like.group(),
-                like.index(),
-                like.term(),
-                like.configuration(),
-                like.epoch(),
-                like.slots(),
-                like.logTimeMillis(),
-                like.keys(),
-                files,
-                like.versionOffset(),
-                like.given(),
-                source.sessionsVersion());
+        this.manifest = like.withFiles(files, source.sessionsVersion());
     }
 
     public CheckpointManifest manifest() {

@@ -112,7 +112,10 @@ class CheckpointFormatTest {
                                 0,
                                 0,
                                 0),
-                        new CheckpointFile(CheckpointFile.Kind.BUCKET, 0x2a, 91, 0x05060708, SLOTS, 0x11, 2, 4, 5)));
+                        new CheckpointFile(CheckpointFile.Kind.BUCKET, 0x2a, 91, 0x05060708, SLOTS, 0x11, 2, 4, 5)),
+                0,
+                null,
+                1);
         byte[] expected = hex(
                 "454B56434B4D0D0A 00000001 000000C8",
                 "00000007 0000000000001234 0000000000000003 0000000000000009 0000018BCFE56800 0000000000000002",
