@@ -2,12 +2,16 @@ package io.elastickv.embedded.internal.client;
 
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
-import io.elastickv.embedded.internal.client.call.RangeCalls;
+import io.elastickv.embedded.internal.client.call.Call;
+import io.elastickv.embedded.internal.client.call.ShardCalls;
+import io.elastickv.embedded.internal.command.CommandResult;
+import io.elastickv.embedded.internal.command.RangeCommand;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.command.query.RangePage;
 import io.elastickv.embedded.internal.command.query.RangeQuery;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.servicestate.KeyRanges;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -54,6 +58,9 @@ public record PartitionSource(int slot) implements RangeSource {
 
     @Override
     public CompletableFuture<Long> delete(Store store, KeyInterval keys) {
-        return store.future(RangeCalls.delete(slot, KeyRanges.bounds(keys)));
+        RangeCommand.Delete command = new RangeCommand.Delete(slot, KeyRanges.bounds(keys));
+        Call<Long> call = ShardCalls.command(
+                slot, command, command.keys().from().length, CommandResult.Count.class, CommandResult.Count::count);
+        return store.future(ShardCalls.since(ClusterFeature.RANGES, call));
     }
 }

@@ -13,7 +13,6 @@ import io.elastickv.api.Transaction;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.client.call.Call;
-import io.elastickv.embedded.internal.client.call.RangeCalls;
 import io.elastickv.embedded.internal.client.call.ShardCalls;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.Command;
@@ -318,8 +317,8 @@ public final class Store {
     }
 
     /** Like {@link #read}, for a query that needs the given feature. */
-    public <R extends SlotAnswer> CompletableFuture<R> readSince(
-            ClusterFeature feature, SlotQuery query, Class<R> type) {
+    public <R extends QueryResult> CompletableFuture<R> readSince(
+            ClusterFeature feature, Query.OnSlot query, Class<R> type) {
         return future(ShardCalls.since(
                 feature,
                 ShardCalls.query(query.slot(), query, ReadConsistency.linearizable(), type, result -> result)));
@@ -347,7 +346,7 @@ public final class Store {
 
     /** Sends a range query to the shard that owns the query's slot. */
     public <R extends QueryResult> CompletableFuture<R> readRange(RangeQuery query, Class<R> type) {
-        return future(RangeCalls.read(query, type));
+        return readSince(ClusterFeature.RANGES, query, type);
     }
 
     /**

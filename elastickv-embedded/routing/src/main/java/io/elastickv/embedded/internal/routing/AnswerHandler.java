@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * Decides what follows an attempt of a {@link ShardClient}: the operation ends, is sent again, or moves to another
  * shard. Must be used on the client's event loop.
  */
-final class AnswerHandler implements Attempts.Outcomes {
+final class AnswerHandler {
 
     private static final Logger LOG = LoggerFactory.getLogger(AnswerHandler.class);
 
@@ -41,8 +41,8 @@ final class AnswerHandler implements Attempts.Outcomes {
         this.jitter = jitter;
     }
 
-    @Override
-    public void onWriteAnswer(
+    /** Called when an attempt of a command has ended. The result is null unless the status is OK. */
+    void onWriteAnswer(
             ShardOperation.Write write,
             int attempt,
             Status status,
@@ -76,8 +76,11 @@ final class AnswerHandler implements Attempts.Outcomes {
         }
     }
 
-    @Override
-    public void onStillWaiting(ShardOperation operation, int attempt, long ticket) {
+    /**
+     * Called if the request is still in the leader's queue after the maximum waiting time of one attempt (see
+     * {@link WaitTerms}).
+     */
+    void onStillWaiting(ShardOperation operation, int attempt, long ticket) {
         if (!isCurrent(operation, attempt)) {
             return;
         }
@@ -98,8 +101,11 @@ final class AnswerHandler implements Attempts.Outcomes {
         }
     }
 
-    @Override
-    public void onConflict(ShardOperation.Write write, int attempt, Blocker blocker) {
+    /**
+     * Called if the leader has not proposed the command, because the command's transaction must give up in favor of
+     * another transaction.
+     */
+    void onConflict(ShardOperation.Write write, int attempt, Blocker blocker) {
         if (!isCurrent(write, attempt)) {
             return;
         }
@@ -129,8 +135,8 @@ final class AnswerHandler implements Attempts.Outcomes {
         client.session().admitWaiting();
     }
 
-    @Override
-    public void onReadAnswer(
+    /** Called when an attempt of a query has ended. The result is null unless the status is OK. */
+    void onReadAnswer(
             ShardOperation.Read read, int attempt, Status status, @Nullable String hint, @Nullable QueryResult result) {
         if (read.holder != client || read.done || (attempt != read.currentAttempt && result == null)) {
             return;
@@ -215,8 +221,8 @@ final class AnswerHandler implements Attempts.Outcomes {
                 }));
     }
 
-    @Override
-    public boolean isCurrent(ShardOperation operation, int attempt) {
+    /** Returns whether the operation is still at this shard, and has neither ended nor begun another attempt. */
+    boolean isCurrent(ShardOperation operation, int attempt) {
         return operation.holder == client && !operation.done && operation.currentAttempt == attempt;
     }
 

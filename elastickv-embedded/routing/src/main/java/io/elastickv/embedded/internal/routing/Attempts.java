@@ -40,46 +40,12 @@ final class Attempts {
         }
     }
 
-    /** Receives the outcomes of attempts, on the event loop. */
-    interface Outcomes {
-        /** Called when an attempt of a command has ended. The result is null unless the status is OK. */
-        void onWriteAnswer(
-                ShardOperation.Write write,
-                int attempt,
-                Status status,
-                @Nullable String hint,
-                @Nullable CommandResult result);
-
-        /** Called when an attempt of a query has ended. The result is null unless the status is OK. */
-        void onReadAnswer(
-                ShardOperation.Read read,
-                int attempt,
-                Status status,
-                @Nullable String hint,
-                @Nullable QueryResult result);
-
-        /**
-         * Called if the request is still in the leader's queue after the maximum waiting time of one attempt (see
-         * {@link WaitTerms}).
-         */
-        void onStillWaiting(ShardOperation operation, int attempt, long ticket);
-
-        /**
-         * Called if the leader has not proposed the command, because the command's transaction must give up in favor of
-         * another transaction.
-         */
-        void onConflict(ShardOperation.Write write, int attempt, Blocker blocker);
-
-        /** Returns whether the operation is still at this shard, and has neither ended nor begun another attempt. */
-        boolean isCurrent(ShardOperation operation, int attempt);
-    }
-
     private final String self;
     private final ShardRoute route;
     private final EventLoop loop;
     private final Calls calls;
     private final Routes routes;
-    private final Outcomes outcomes;
+    private final AnswerHandler outcomes;
     private final ReplicaChooser replicas;
     private volatile @Nullable ShardEndpoint local;
 
@@ -89,7 +55,7 @@ final class Attempts {
             EventLoop loop,
             Calls calls,
             Routes routes,
-            Outcomes outcomes,
+            AnswerHandler outcomes,
             @Nullable ShardEndpoint local) {
         this.self = self;
         this.route = route;

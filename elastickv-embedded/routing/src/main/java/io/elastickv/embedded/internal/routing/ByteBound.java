@@ -36,9 +36,4 @@ final class ByteBound {
     public void giveBack(int bytes) {
         held.addAndGet(-bytes);
     }
-
-    /** Returns the number of bytes that are currently reserved. */
-    long held() {
-        return held.get();
-    }
 }

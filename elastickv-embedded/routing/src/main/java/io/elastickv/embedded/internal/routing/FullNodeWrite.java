@@ -12,7 +12,6 @@ import io.elastickv.embedded.internal.command.KeyUse;
 import io.elastickv.embedded.internal.command.TransactionPhase;
 import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.field.StoredValue;
-import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.command.query.TransactionAnswer;
 import io.elastickv.embedded.internal.command.query.TransactionQuery;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
@@ -123,31 +122,15 @@ final class FullNodeWrite {
                 .map(step -> UnsafeBytes.wrap(step.key()))
                 .distinct()
                 .toList();
-        TransactionQuery.Read sizes = new TransactionQuery.Read(
-                slot,
-                slot,
-                keys.stream().map(UnsafeBytes::array).toList(),
-                0,
-                null,
-                List.of(),
-                TransactionQuery.Read.NO_VERSION,
-                0);
-        requests.read(slot, sizes, ReadConsistency.linearizable(), deadlineNanos, new Completion<>() {
-            @Override
-            public void success(QueryResult result) {
-                if (result instanceof TransactionAnswer.Found found
-                        && found.keys().size() == keys.size()) {
-                    decide(batch, keys, found.keys(), earlier);
-                } else {
-                    awaitRoom();
-                }
+        TransactionQuery.Read sizes = TransactionQuery.Read.ofMetadata(
+                slot, keys.stream().map(UnsafeBytes::array).toList());
+        requests.read(slot, sizes, ReadConsistency.linearizable(), deadlineNanos, completion.afterStep(result -> {
+            if (result instanceof TransactionAnswer.Found found && found.keys().size() == keys.size()) {
+                decide(batch, keys, found.keys(), earlier);
+            } else {
+                awaitRoom();
             }
-
-            @Override
-            public void failure(ElastickvException failure) {
-                completion.failure(failure);
-            }
-        });
+        }));
     }
 
     private void decide(
@@ -190,26 +173,18 @@ final class FullNodeWrite {
         List<Command.Requirement> requirements = new ArrayList<>(batch.requirements());
         versions.forEach((key, version) ->
                 requirements.add(new Command.Requirement(UnsafeBytes.array(key), new Precondition.VersionIs(version))));
-        sender.accept(new Command.AtomicBatch(requirements, batch.steps()), new Completion<>() {
-            @Override
-            public void success(CommandResult result) {
-                if (!(result instanceof CommandResult.BatchDone done)) {
-                    completion.success(result);
-                } else if (!done.applied()) {
-                    measure(batch, new Rejected(versions, result));
-                } else {
-                    completion.success(
-                            command instanceof Command.PutAll
-                                    ? new CommandResult.Count(batch.steps().size())
-                                    : result);
-                }
+        sender.accept(new Command.AtomicBatch(requirements, batch.steps()), completion.afterStep(result -> {
+            if (!(result instanceof CommandResult.BatchDone done)) {
+                completion.success(result);
+            } else if (!done.applied()) {
+                measure(batch, new Rejected(versions, result));
+            } else {
+                completion.success(
+                        command instanceof Command.PutAll
+                                ? new CommandResult.Count(batch.steps().size())
+                                : result);
             }
-
-            @Override
-            public void failure(ElastickvException failure) {
-                completion.failure(failure);
-            }
-        });
+        }));
     }
 
     private void awaitRoom() {

@@ -122,18 +122,15 @@ final class KeyRelief {
      */
     private boolean takeAny(List<byte[]> keys, long nowNanos) {
         for (byte[] key : keys) {
-            if (buckets.containsKey(Bytes.copyOf(key))) {
-                return take(key, nowNanos);
+            Bucket bucket = buckets.get(Bytes.copyOf(key));
+            if (bucket != null) {
+                return take(bucket, nowNanos);
             }
         }
         return true;
     }
 
-    private boolean take(byte[] key, long nowNanos) {
-        Bucket bucket = buckets.get(Bytes.copyOf(key));
-        if (bucket == null) {
-            return true;
-        }
+    private boolean take(Bucket bucket, long nowNanos) {
         double seconds = Math.max(0, nowNanos - bucket.filledNanos) / 1e9;
         bucket.tokens = Math.min(burst(), bucket.tokens + seconds * tokensPerSecond);
         bucket.filledNanos = nowNanos;

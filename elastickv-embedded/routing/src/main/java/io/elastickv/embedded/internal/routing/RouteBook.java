@@ -160,6 +160,6 @@ final class RouteBook {
             }
             owned.add(new RouteTable.Run(run.first(), run.last(), owner, run.epoch()));
         }
-        return RouteTable.ofRuns(owned);
+        return new RouteTable(owned);
     }
 }

@@ -4,7 +4,6 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.SlotRange;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,54 +33,15 @@ public final class RouteTable {
     private final Map<Integer, ShardRoute> byId = new HashMap<>();
     private final Map<ShardRoute, List<SlotRange>> slots = new HashMap<>();
 
-    /**
-     * Creates a table from the slots that the given shards currently own.
-     *
-     * @throws IllegalArgumentException if a slot has no owner or more than one owner
-     */
-    public RouteTable(List<ShardRoute> shards) {
-        this(runsIn(shards).toArray(new Run[0]));
-    }
-
-    private RouteTable(Run[] runs) {
-        this.runs = List.of(runs);
+    /** Creates a table from runs that are in slot order and cover every slot exactly once. */
+    RouteTable(List<Run> runs) {
+        this.runs = List.copyOf(runs);
         for (Run run : runs) {
             byId.put(run.owner().id(), run.owner());
             addRange(slots.computeIfAbsent(run.owner(), o -> new ArrayList<>()), run.first(), run.last());
             Arrays.fill(bySlot, run.first(), run.last() + 1, run.owner());
         }
         this.shards = this.runs.stream().map(Run::owner).distinct().toList();
-    }
-
-    /** Creates a table from runs that are in slot order and cover every slot exactly once. */
-    static RouteTable ofRuns(List<Run> runs) {
-        return new RouteTable(runs.toArray(new Run[0]));
-    }
-
-    private static List<Run> runsIn(List<ShardRoute> shards) {
-        List<Run> runs = new ArrayList<>();
-        for (ShardRoute shard : shards) {
-            shard.slots()
-                    .forEach(range -> runs.add(new Run(range.first(), range.last(), shard, shard.ownershipEpoch())));
-        }
-        runs.sort(Comparator.comparingInt(Run::first));
-        int next = 0;
-        ShardRoute before = null;
-        for (Run run : runs) {
-            if (run.first() > next) {
-                throw new IllegalArgumentException("slot " + next + " has no owner");
-            }
-            if (run.first() < next && before != null) {
-                throw new IllegalArgumentException("slot " + run.first() + " is owned by shard " + before.id()
-                        + " and by shard " + run.owner().id());
-            }
-            next = run.last() + 1;
-            before = run.owner();
-        }
-        if (next < KeySlot.COUNT) {
-            throw new IllegalArgumentException("slot " + next + " has no owner");
-        }
-        return runs;
     }
 
     /** Appends a slot range to a sorted list, and merges the range with the last element if the two are adjacent. */

@@ -34,8 +34,6 @@ import java.util.function.IntPredicate;
 import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Accepts operations from any thread and passes each operation to the {@link ShardClient} of the shard that owns the
@@ -45,8 +43,6 @@ import org.slf4j.LoggerFactory;
  * example in a split or a merge, the router replaces the whole route table. This class is thread-safe.
  */
 public final class Router implements Routes {
-
-    private static final Logger LOG = LoggerFactory.getLogger(Router.class);
 
     /**
      * Passed instead of an operation's size to bypass admission control. The operation then counts toward neither the
@@ -340,12 +336,6 @@ public final class Router implements Routes {
     public @Nullable ShardEndpoint endpoint(int shard) {
         ShardClient client = client(shard);
         return client == null ? null : client.local();
-    }
-
-    /** Returns the event loop on which the shard's operations run, or null if the shard is unknown. */
-    public @Nullable EventLoop loop(int shard) {
-        ShardClient client = client(shard);
-        return client == null ? null : client.loop();
     }
 
     /**

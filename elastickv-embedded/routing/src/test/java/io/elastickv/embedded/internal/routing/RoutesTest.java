@@ -77,10 +77,10 @@ class RoutesTest {
 
     @Test
     void everySlotHasTheShardThatOwnsIt() {
-        ShardRoute low = shard(0, 0, 8000);
-        ShardRoute high =
-                new ShardRoute(1, 1, List.of(new SlotRange(8001, 9000), new SlotRange(9001, 16383)), List.of("n1"));
-        RouteTable table = new RouteTable(List.of(low, high));
+        RouteTable table = tableOf(
+                claim(0, new SlotRange(0, 8000)), claim(1, new SlotRange(8001, 9000), new SlotRange(9001, 16383)));
+        ShardRoute low = table.ofShard(0);
+        ShardRoute high = table.ofShard(1);
         assertThat(table.ofSlot(0)).isSameAs(low);
         assertThat(table.ofSlot(8000)).isSameAs(low);
         assertThat(table.ofSlot(8001)).isSameAs(high);
@@ -89,13 +89,27 @@ class RoutesTest {
     }
 
     @Test
-    void aSlotWithoutOwnerOrWithTwoIsNamed() {
+    void aSlotWithoutOwnerIsNamed() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> new RouteTable(List.of(shard(0, 0, 100), shard(1, 102, 16383))))
+                .isThrownBy(() -> tableOf(claim(0, new SlotRange(0, 100)), claim(1, new SlotRange(102, 16383))))
                 .withMessage("slot 101 has no owner");
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> new RouteTable(List.of(shard(0, 0, 100), shard(1, 100, 16383))))
-                .withMessage("slot 100 is owned by shard 0 and by shard 1");
+    }
+
+    @Test
+    void aSlotThatIsClaimedTwiceInOneEpochKeepsItsFirstOwner() {
+        RouteTable table = tableOf(claim(0, new SlotRange(0, 100)), claim(1, new SlotRange(100, 16383)));
+        assertThat(table.ofSlot(100).id()).isZero();
+        assertThat(table.ofSlot(101).id()).isOne();
+    }
+
+    private static Claim claim(int shard, SlotRange... slots) {
+        return new Claim(shard, 1, List.of(slots), List.of("n1"));
+    }
+
+    private static RouteTable tableOf(Claim... claims) {
+        RouteBook book = new RouteBook();
+        book.learn(List.of(claims));
+        return book.table();
     }
 
     @Test

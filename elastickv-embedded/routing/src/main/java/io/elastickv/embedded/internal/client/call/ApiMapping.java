@@ -78,7 +78,6 @@ public final class ApiMapping {
             return instant.toEpochMilli();
         } catch (ArithmeticException e) {
             throw invalid(
-                    Reason.INVALID_ARGUMENT,
                     "expiry = " + instant + ": must be representable as a long number of milliseconds since 1970");
         }
     }
@@ -112,9 +111,7 @@ public final class ApiMapping {
     public static byte[] checkKey(Bytes key) {
         byte[] bytes = UnsafeBytes.array(key);
         if (bytes.length == 0 || bytes.length > Limits.MAX_KEY_BYTES) {
-            throw invalid(
-                    Reason.INVALID_ARGUMENT,
-                    "key length = " + bytes.length + " bytes: must be within 1-" + Limits.MAX_KEY_BYTES);
+            throw invalid("key length = " + bytes.length + " bytes: must be within 1-" + Limits.MAX_KEY_BYTES);
         }
         if (ReservedKeys.isServiceState(bytes)) {
             throw invalid("the key is reserved for the internal state of locks,"
@@ -126,9 +123,7 @@ public final class ApiMapping {
     public static byte[] checkValue(Bytes value) {
         byte[] bytes = UnsafeBytes.array(value);
         if (bytes.length > Limits.MAX_VALUE_BYTES) {
-            throw invalid(
-                    Reason.INVALID_ARGUMENT,
-                    "value length = " + bytes.length + " bytes: must be at most " + Limits.MAX_VALUE_BYTES);
+            throw invalid("value length = " + bytes.length + " bytes: must be at most " + Limits.MAX_VALUE_BYTES);
         }
         return bytes;
     }
@@ -136,9 +131,7 @@ public final class ApiMapping {
     static void checkBatchBytes(long bytes) {
         // The limit must allow a single entry with the longest key and the largest value.
         if (bytes > Limits.MAX_BATCH_BYTES + Limits.MAX_KEY_BYTES) {
-            throw invalid(
-                    Reason.INVALID_ARGUMENT,
-                    "batch = " + bytes + " bytes in one slot: must be at most " + Limits.MAX_BATCH_BYTES);
+            throw invalid("batch = " + bytes + " bytes in one slot: must be at most " + Limits.MAX_BATCH_BYTES);
         }
     }
 
@@ -150,17 +143,15 @@ public final class ApiMapping {
     /** Checks that a single-key command of the given size fits into a message between nodes, and returns the size. */
     static int checkCommandBytes(long bytes) {
         if (bytes > CommandLimits.MAX_COMMAND_BYTES) {
-            throw invalid(
-                    Reason.INVALID_ARGUMENT,
-                    "total size of key, value and expected value = " + bytes + " bytes: must be at most "
-                            + CommandLimits.MAX_COMMAND_BYTES);
+            throw invalid("total size of key, value and expected value = " + bytes + " bytes: must be at most "
+                    + CommandLimits.MAX_COMMAND_BYTES);
         }
         return (int) bytes;
     }
 
     static void checkSlot(int slot) {
         if (slot < 0 || slot >= KeySlot.COUNT) {
-            throw invalid(Reason.INVALID_ARGUMENT, "slot = " + slot + ": must be within 0-" + (KeySlot.COUNT - 1));
+            throw invalid("slot = " + slot + ": must be within 0-" + (KeySlot.COUNT - 1));
         }
     }
 

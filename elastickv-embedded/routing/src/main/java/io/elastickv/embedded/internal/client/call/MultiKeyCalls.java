@@ -132,15 +132,8 @@ public final class MultiKeyCalls {
                                 true,
                                 found,
                                 deadlineNanos,
-                                whenDone(
-                                        end,
-                                        () -> getFrom(
-                                                requests,
-                                                part.subList(half, part.size()),
-                                                true,
-                                                found,
-                                                deadlineNanos,
-                                                end)));
+                                end.afterStep(done -> getFrom(
+                                        requests, part.subList(half, part.size()), true, found, deadlineNanos, end)));
                         return;
                     }
                     if (result instanceof QueryResult.TooLarge && found.memory() != null) {
@@ -170,21 +163,6 @@ public final class MultiKeyCalls {
                 }
             });
         });
-    }
-
-    /** Returns a completion that runs {@code next} on success and passes a failure on to {@code end}. */
-    private static Completion<Boolean> whenDone(Completion<Boolean> end, Runnable next) {
-        return new Completion<>() {
-            @Override
-            public void success(Boolean done) {
-                next.run();
-            }
-
-            @Override
-            public void failure(ElastickvException failure) {
-                end.failure(failure);
-            }
-        };
     }
 
     public static Call<MultiPutResult> putAll(Map<Bytes, Bytes> entries) {

@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.client.call;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvException;
-import io.elastickv.api.InvalidRequestException.Reason;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.ReadConsistency;
@@ -60,8 +59,7 @@ public final class ScanCalls {
 
     public static Call<ScanPage> scan(byte space, ScanCursor cursor, int limit, ReadConsistency consistency) {
         if (limit < 1 || limit > MAX_SCAN_LIMIT) {
-            throw ApiMapping.invalid(
-                    Reason.INVALID_ARGUMENT, "scan limit = " + limit + ": must be within 1-" + MAX_SCAN_LIMIT);
+            throw ApiMapping.invalid("scan limit = " + limit + ": must be within 1-" + MAX_SCAN_LIMIT);
         }
         ScanPosition from = positionOf(cursor);
         return gated(
@@ -79,8 +77,7 @@ public final class ScanCalls {
         try {
             return ScanPosition.ofCursor(cursor.value());
         } catch (IllegalArgumentException e) {
-            throw ApiMapping.invalid(
-                    Reason.INVALID_ARGUMENT, e.getMessage() + ": must be a cursor that a scan returned");
+            throw ApiMapping.invalid(e.getMessage() + ": must be a cursor that a scan returned");
         }
     }
 
@@ -132,30 +129,22 @@ public final class ScanCalls {
                 inSpace(space, new Query.Scan(from.toCursor(), limit)),
                 consistency,
                 deadlineNanos,
-                ShardCalls.expecting(QueryResult.Page.class, new Completion<>() {
-                    @Override
-                    public void success(QueryResult.Page page) {
-                        if (page.keys().isEmpty() && page.nextCursor() != 0) {
-                            // An empty page would only cost the caller a round trip.
-                            scanFrom(
-                                    requests,
-                                    space,
-                                    ScanPosition.ofCursor(page.nextCursor()),
-                                    limit,
-                                    consistency,
-                                    deadlineNanos,
-                                    completion);
-                            return;
-                        }
-                        completion.success(
-                                new ScanPage(ApiMapping.wrapAll(page.keys()), new ScanCursor(page.nextCursor())));
+                ShardCalls.expecting(QueryResult.Page.class, completion.afterStep(page -> {
+                    if (page.keys().isEmpty() && page.nextCursor() != 0) {
+                        // An empty page would only cost the caller a round trip.
+                        scanFrom(
+                                requests,
+                                space,
+                                ScanPosition.ofCursor(page.nextCursor()),
+                                limit,
+                                consistency,
+                                deadlineNanos,
+                                completion);
+                        return;
                     }
-
-                    @Override
-                    public void failure(ElastickvException failure) {
-                        completion.failure(failure);
-                    }
-                }));
+                    completion.success(
+                            new ScanPage(ApiMapping.wrapAll(page.keys()), new ScanCursor(page.nextCursor())));
+                })));
     }
 
     public static Call<Long> size() {
@@ -211,22 +200,14 @@ public final class ScanCalls {
                 inSpace(space, new Query.CountSlots(first, last)),
                 ReadConsistency.linearizable(),
                 deadlineNanos,
-                ShardCalls.expecting(QueryResult.Counted.class, new Completion<>() {
-                    @Override
-                    public void success(QueryResult.Counted counted) {
-                        long sum = before + counted.count();
-                        if (counted.last() >= last) {
-                            completion.success(sum);
-                        } else {
-                            count(requests, space, counted.last() + 1, last, sum, deadlineNanos, completion);
-                        }
+                ShardCalls.expecting(QueryResult.Counted.class, completion.afterStep(counted -> {
+                    long sum = before + counted.count();
+                    if (counted.last() >= last) {
+                        completion.success(sum);
+                    } else {
+                        count(requests, space, counted.last() + 1, last, sum, deadlineNanos, completion);
                     }
-
-                    @Override
-                    public void failure(ElastickvException failure) {
-                        completion.failure(failure);
-                    }
-                }));
+                })));
     }
 
     public static Call<Long> sizeOfSlot(int slot) {
@@ -242,7 +223,7 @@ public final class ScanCalls {
     public static Call<List<Bytes>> keysOfSlot(int slot, int limit) {
         ApiMapping.checkSlot(slot);
         if (limit < 0) {
-            throw ApiMapping.invalid(Reason.INVALID_ARGUMENT, "limit = " + limit + ": must not be negative");
+            throw ApiMapping.invalid("limit = " + limit + ": must not be negative");
         }
         if (limit == 0) {
             return (requests, deadlineNanos, completion) -> completion.success(List.of());
@@ -330,15 +311,8 @@ public final class ScanCalls {
 
     /** Deletes the keys of one space, and no other keys. Needs cluster version 3. */
     public static Call<@Nullable Void> clear(byte space) {
-        Call<@Nullable Void> call = clearWith(slot -> new HiddenCommand.ClearSpace(slot, space));
-        return (requests, deadlineNanos, completion) -> requests.whenOpen(
-                deadlineNanos,
-                completion,
-                () -> requests.whenActive(
-                        ClusterFeature.HIDDEN_KEYS,
-                        deadlineNanos,
-                        completion,
-                        () -> call.start(requests, deadlineNanos, completion)));
+        return ShardCalls.<@Nullable Void>since(
+                ClusterFeature.HIDDEN_KEYS, clearWith(slot -> new HiddenCommand.ClearSpace(slot, space)));
     }
 
     private static Call<@Nullable Void> clearWith(IntFunction<Command> commandOfSlot) {

@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.client.call;
 
 import io.elastickv.api.ElastickvException;
-import io.elastickv.api.InvalidRequestException.Reason;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.ReadConsistency;
 import io.elastickv.api.UnavailableException;
@@ -20,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Creates calls that send one command or query to one shard and convert the result. */
 public final class ShardCalls {
@@ -35,7 +35,7 @@ public final class ShardCalls {
     }
 
     /** Returns a call that starts {@code call} only if the given feature is active. See {@link Router#whenActive}. */
-    public static <T> Call<T> since(ClusterFeature feature, Call<T> call) {
+    public static <T extends @Nullable Object> Call<T> since(ClusterFeature feature, Call<T> call) {
         return (requests, deadlineNanos, completion) -> requests.whenOpen(
                 deadlineNanos,
                 completion,
@@ -95,10 +95,8 @@ public final class ShardCalls {
      */
     static ElastickvException unexpected(int slot, Object result) {
         if (result instanceof CommandResult.TooLarge || result instanceof QueryResult.TooLarge) {
-            return ApiMapping.invalid(
-                    Reason.INVALID_ARGUMENT,
-                    "the result would be larger than " + CommandLimits.MAX_ANSWER_BYTES
-                            + " bytes; request fewer keys or values at a time");
+            return ApiMapping.invalid("the result would be larger than " + CommandLimits.MAX_ANSWER_BYTES
+                    + " bytes; request fewer keys or values at a time");
         }
         return new UnavailableException(
                 (slot < 0 ? "" : "slot " + slot + ": ") + "the shard returned the unexpected result "

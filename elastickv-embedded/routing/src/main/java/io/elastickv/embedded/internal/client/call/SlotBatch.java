@@ -36,9 +36,7 @@ public record SlotBatch(int slot, Command.AtomicBatch command, int bytes) {
                 steps.add(new Command.Delete(key, Precondition.ALWAYS, false));
             } else if (step instanceof Batch.Expire expire) {
                 if (expire.expiry() instanceof Expiry.Keep) {
-                    throw ApiMapping.invalid(
-                            Reason.INVALID_ARGUMENT,
-                            "expiry = keep: not allowed in an expire step; pass the new expiry");
+                    throw ApiMapping.invalid("expiry = keep: not allowed in an expire step; pass the new expiry");
                 }
                 steps.add(new Command.Expire(key, ApiMapping.toCommand(expire.expiry()), ExpiryRule.ALWAYS));
             } else if (step instanceof Batch.Increment increment) {
@@ -57,8 +55,7 @@ public record SlotBatch(int slot, Command.AtomicBatch command, int bytes) {
             }
         }
         if (keys.isEmpty()) {
-            throw ApiMapping.invalid(
-                    Reason.INVALID_ARGUMENT, "the batch is empty; add at least one requirement or step");
+            throw ApiMapping.invalid("the batch is empty; add at least one requirement or step");
         }
         ApiMapping.checkBatchBytes(bytes);
         if (!ApiMapping.inOneSlot(keys)) {

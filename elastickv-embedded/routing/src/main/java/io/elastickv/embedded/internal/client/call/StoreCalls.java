@@ -128,8 +128,7 @@ public final class StoreCalls {
     public static Call<Boolean> expire(Bytes key, Expiry expiry, ExpiryCondition condition) {
         byte[] k = ApiMapping.checkKey(key);
         if (expiry instanceof Expiry.Keep) {
-            throw ApiMapping.invalid(
-                    Reason.INVALID_ARGUMENT, "expiry = keep: not allowed in expire(); pass the new expiry");
+            throw ApiMapping.invalid("expiry = keep: not allowed in expire(); pass the new expiry");
         }
         ExpiryRule rule = switch (condition) {
             case ALWAYS -> ExpiryRule.ALWAYS;
