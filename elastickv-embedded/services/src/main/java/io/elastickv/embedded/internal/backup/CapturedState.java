@@ -11,9 +11,6 @@ import java.util.List;
  */
 public interface CapturedState extends AutoCloseable {
 
-    /** Returns the index of the last log entry that this state includes. */
-    long index();
-
     /** Returns the slots that the shard owned when the state was captured. The state has no entries of other slots. */
     List<SlotRange> slots();
 

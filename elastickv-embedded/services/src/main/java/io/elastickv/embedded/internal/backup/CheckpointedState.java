@@ -34,11 +34,6 @@ public final class CheckpointedState implements CapturedState {
         this.parts = capture.parts().iterator();
     }
 
-    @Override
-    public long index() {
-        return capture.index();
-    }
-
     private static List<SlotRange> slotsOf(StateCapture capture) {
         return capture.slots().stream()
                 .map(span -> new SlotRange(span.first(), span.last()))

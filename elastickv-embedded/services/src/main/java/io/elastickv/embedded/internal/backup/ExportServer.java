@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -239,11 +240,7 @@ final class ExportServer {
         return export;
     }
 
-    private interface Task {
-        void run(ExportableShard shard);
-    }
-
-    private void onLoop(Request request, Responder responder, Task task) {
+    private void onLoop(Request request, Responder responder, Consumer<ExportableShard> task) {
         ExportableShard shard = shards.apply(request.shard());
         if (shard == null) {
             refuse(responder, null, "the node has no replica of the shard");
@@ -251,7 +248,7 @@ final class ExportServer {
         }
         EventLoop loop = shard.group().loop();
         try {
-            loop.execute(() -> task.run(shard));
+            loop.execute(() -> task.accept(shard));
         } catch (RejectedExecutionException e) {
             refuse(responder, null, "the node is closing");
         }

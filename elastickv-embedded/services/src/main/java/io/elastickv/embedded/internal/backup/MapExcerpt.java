@@ -23,7 +23,7 @@ import java.util.Optional;
  * <p>Copying a small map has two advantages. The time depends only on the size of the map. And unlike a copy-on-write
  * view, the copy need not wait until the shard has finished writing a checkpoint.
  */
-public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, List<MergeChunk.Entry> entries)
+public record MapExcerpt(List<SlotRange> slots, long logTimeMillis, List<MergeChunk.Entry> entries)
         implements CapturedState {
     /** This many entries can be copied in a few milliseconds, during which the event loop is blocked. */
     private static final int MAX_ENTRIES = 4_000;
@@ -70,7 +70,7 @@ public record MapExcerpt(long index, List<SlotRange> slots, long logTimeMillis, 
             }
             entries.add(new MergeChunk.Entry(key, entry));
         }
-        return Optional.of(new MapExcerpt(machine.appliedIndex(), slots, store.logTimeMillis(), entries));
+        return Optional.of(new MapExcerpt(slots, store.logTimeMillis(), entries));
     }
 
     @Override

@@ -7,9 +7,9 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.common.Futures;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -123,6 +123,7 @@ final class RepeatedWrites {
     }
 
     /** Stops retrying and waits for the attempts in flight, each of which has a timeout. */
+    @SuppressWarnings("GuardedBy") // progressUnless tests its condition with the lock held.
     void stop() {
         synchronized (this) {
             stopped = true;
@@ -139,6 +140,7 @@ final class RepeatedWrites {
         return condition.getAsBoolean() ? null : progress;
     }
 
+    @SuppressWarnings("GuardedBy") // progressUnless tests its condition with the lock held.
     private void awaitUntil(int mostWrites, long mostBytes) {
         CompletableFuture<Boolean> next;
         while ((next = progressUnless(() -> failure != null || (writes <= mostWrites && bytes <= mostBytes))) != null) {
@@ -175,8 +177,7 @@ final class RepeatedWrites {
     }
 
     private void failed(int entries, int writeBytes, Write write, Throwable thrown) {
-        Throwable cause =
-                thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
+        Throwable cause = Futures.cause(thrown);
         long pauseMillis = cause instanceof OverloadedException overloaded
                 ? Math.max(1, overloaded.retryAfter().toMillis())
                 : Backoff.STANDARD.firstMillis();

@@ -24,15 +24,8 @@ final class QueueReads {
     /** Returns the time of the leader of the queue's shard. */
     static CompletableFuture<Long> leaderMillis(Store store, QueueKeys keys) {
         long deadlineNanos = store.deadlineNanos();
-        TransactionQuery.Read query = new TransactionQuery.Read(
-                keys.slot,
-                keys.slot,
-                List.of(UnsafeBytes.array(keys.head)),
-                0,
-                null,
-                List.of(),
-                TransactionQuery.Read.NO_VERSION,
-                0);
+        TransactionQuery.Read query =
+                TransactionQuery.Read.ofMetadata(keys.slot, List.of(UnsafeBytes.array(keys.head)));
         return store.whenActive(ClusterFeature.QUEUES)
                 .thenCompose(active -> store.until(deadlineNanos).read(query, TransactionAnswer.Found.class))
                 .thenApply(TransactionAnswer.Found::nowMillis);

@@ -85,11 +85,6 @@ class ExportServerTest {
         private boolean closed;
 
         @Override
-        public long index() {
-            return 1;
-        }
-
-        @Override
         public List<SlotRange> slots() {
             return List.of(new SlotRange(0, 16383));
         }
