@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.placement.plan.model.DataSize;
@@ -9,13 +10,13 @@ import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.storage.checkpoint.StagedCheckpoint;
 import io.elastickv.embedded.internal.storage.checkpoint.StagedCheckpoint.Piece;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -153,25 +154,21 @@ final class SnapshotFetch {
             request = new SnapshotProtocol.Open(
                     group, leastIndex, part == null ? -1 : part.manifest().index());
         }
-        host.calls.call(node, RpcMethods.SNAPSHOT_OPEN, request.encode(), OPEN_TIMEOUT_NANOS, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer answer) {
-                byte[] bytes = new byte[answer.remaining()];
-                answer.get(bytes);
-                opened(number, ByteBuffer.wrap(bytes));
-            }
+        RpcCallback answered = answerFrom(node, number, bytes -> opened(number, ByteBuffer.wrap(bytes)));
+        host.calls.call(node, RpcMethods.SNAPSHOT_OPEN, request.encode(), OPEN_TIMEOUT_NANOS, answered);
+    }
 
-            @Override
-            public void failure(RpcFailure failure) {
-                reopen(number, "node " + node + " cannot be reached (" + failure + ")");
-            }
-        });
+    /** Returns a callback that passes on a copy of the answer, or reopens the transfer if there is no answer. */
+    private RpcCallback answerFrom(String node, int number, Consumer<byte[]> next) {
+        return RpcCallback.of(
+                answer -> next.accept(ByteReader.from(answer).getRest()),
+                failure -> reopen(number, "node " + node + " cannot be reached (" + failure + ")"));
     }
 
     private void opened(int number, ByteBuffer answer) {
         byte status = answer.hasRemaining() ? answer.get() : SnapshotProtocol.FAILED;
         if (status == SnapshotProtocol.LATER) {
-            host.timer.after(LATER_NANOS, this::openAgain);
+            host.timer.after(LATER_NANOS, this::open);
             synchronized (this) {
                 if (answer.hasRemaining()) {
                     progressNanos = host.nanos.getAsLong();
@@ -189,10 +186,6 @@ final class SnapshotFetch {
             answer.get(manifest);
             background(() -> stage(number, newLease, manifest));
         }
-    }
-
-    private void openAgain() {
-        open();
     }
 
     private void background(Runnable task) {
@@ -225,7 +218,7 @@ final class SnapshotFetch {
             end(null, new IOException(problem));
         } else {
             LOG.debug("{}: the snapshot transfer was interrupted and will resume: {}", GroupName.of(group), problem);
-            host.timer.after(REOPEN_NANOS, this::openAgain);
+            host.timer.after(REOPEN_NANOS, this::open);
         }
     }
 
@@ -308,23 +301,13 @@ final class SnapshotFetch {
 
     private void read(int number, String node, long from, Piece piece) {
         byte[] request = new SnapshotProtocol.Read(from, piece.file(), piece.offset(), piece.length()).encode();
-        host.calls.call(node, RpcMethods.SNAPSHOT_READ, request, READ_TIMEOUT_NANOS, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer answer) {
-                byte[] bytes = new byte[answer.remaining()];
-                answer.get(bytes);
-                if (bytes.length == piece.length() + 1 && bytes[0] == SnapshotProtocol.OK) {
-                    background(() -> take(number, piece, bytes));
-                } else {
-                    reopen(number, "node " + node + " does not have the checkpoint any more, or cannot read it");
-                }
+        host.calls.call(node, RpcMethods.SNAPSHOT_READ, request, READ_TIMEOUT_NANOS, answerFrom(node, number, bytes -> {
+            if (bytes.length == piece.length() + 1 && bytes[0] == SnapshotProtocol.OK) {
+                background(() -> take(number, piece, bytes));
+            } else {
+                reopen(number, "node " + node + " does not have the checkpoint any more, or cannot read it");
             }
-
-            @Override
-            public void failure(RpcFailure failure) {
-                reopen(number, "node " + node + " cannot be reached (" + failure + ")");
-            }
-        });
+        }));
     }
 
     /** Writes a received chunk and requests more. Runs on a background thread. */
@@ -414,18 +397,9 @@ final class SnapshotFetch {
             done = lease;
         }
         byte[] request = new SnapshotProtocol.Close(done, cameDamaged).encode();
-        host.calls.call(node, RpcMethods.SNAPSHOT_CLOSE, request, CLOSE_TIMEOUT_NANOS, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer answer) {
-                // The source has released the checkpoint's files.
-            }
-
-            @Override
-            public void failure(RpcFailure failure) {
-                // The failure is harmless. The node that sent the snapshot releases the checkpoint's files anyway after
-                // a period without requests.
-            }
-        });
+        // A failure is harmless. The node that sent the snapshot releases the checkpoint's files anyway after a period
+        // without requests.
+        host.calls.call(node, RpcMethods.SNAPSHOT_CLOSE, request, CLOSE_TIMEOUT_NANOS, RpcCallback.IGNORED);
     }
 
     private void end(@Nullable CheckpointManifest fetched, @Nullable Throwable cause) {

@@ -37,23 +37,8 @@ public final class SnapshotServer {
 
     private static final int MAX_READ_BYTES = 8 << 20;
 
-    private static final class Lease {
-        final long id;
-        final int group;
-        final String reader;
-        final ShardCheckpoints checkpoints;
-        final Hold hold;
-        volatile long endNanos;
-
-        Lease(long id, int group, String reader, ShardCheckpoints checkpoints, Hold hold, long endNanos) {
-            this.id = id;
-            this.group = group;
-            this.reader = reader;
-            this.checkpoints = checkpoints;
-            this.hold = hold;
-            this.endNanos = endNanos;
-        }
-    }
+    private record Lease(
+            long id, int group, String reader, ShardCheckpoints checkpoints, Hold hold, AtomicLong endNanos) {}
 
     private final IntFunction<@Nullable ShardCheckpoints> shards;
     private final IntConsumer wanted;
@@ -106,7 +91,7 @@ public final class SnapshotServer {
     public void expireLeases() {
         long now = nanos.getAsLong();
         for (Lease lease : leases.values()) {
-            if (now - lease.endNanos >= 0) {
+            if (now - lease.endNanos.get() >= 0) {
                 end(lease);
             }
         }
@@ -147,8 +132,8 @@ public final class SnapshotServer {
             }
         }
         CheckpointManifest manifest = hold.manifest();
-        Lease lease = new Lease(
-                nextLease.incrementAndGet(), open.group(), from, checkpoints, hold, nanos.getAsLong() + IDLE_NANOS);
+        AtomicLong endNanos = new AtomicLong(nanos.getAsLong() + IDLE_NANOS);
+        Lease lease = new Lease(nextLease.incrementAndGet(), open.group(), from, checkpoints, hold, endNanos);
         checkpoints.readers().begins(lease.id, from, manifest.index(), manifest.totalBytes());
         leases.put(lease.id, lease);
         if (manifest.index() != open.haveIndex()) {
@@ -188,7 +173,7 @@ public final class SnapshotServer {
             reply(responder, SnapshotProtocol.GONE);
             return;
         }
-        lease.endNanos = nanos.getAsLong() + IDLE_NANOS;
+        lease.endNanos.set(nanos.getAsLong() + IDLE_NANOS);
         ByteBuffer bytes = ByteBuffer.allocate(read.length());
         try {
             while (bytes.hasRemaining()) {
@@ -217,8 +202,8 @@ public final class SnapshotServer {
             lease.checkpoints.readers().loads(lease.id);
             // Retain the log while the receiving node loads the snapshot, because that node then needs the log entries
             // that follow the snapshot.
-            lease.endNanos = nanos.getAsLong()
-                    + StateReaders.allowanceNanos(lease.hold.manifest().totalBytes());
+            lease.endNanos.set(nanos.getAsLong()
+                    + StateReaders.allowanceNanos(lease.hold.manifest().totalBytes()));
         }
         responder.reply(new byte[0]);
     }

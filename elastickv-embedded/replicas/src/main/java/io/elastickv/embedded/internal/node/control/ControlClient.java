@@ -11,7 +11,6 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
 import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -124,19 +123,10 @@ public class ControlClient {
             Responder responder = Responders.to(future);
             handler.handle(node, ByteBuffer.wrap(request), responder);
         } else {
-            calls.call(node, method, request, nanos, new RpcCallback() {
-                @Override
-                public void success(ByteBuffer answer) {
-                    byte[] bytes = new byte[answer.remaining()];
-                    answer.get(bytes);
-                    future.complete(bytes);
-                }
-
-                @Override
-                public void failure(RpcFailure failure) {
-                    future.completeExceptionally(new IOException(failure.name()));
-                }
-            });
+            RpcCallback callback = RpcCallback.of(
+                    answer -> future.complete(ByteReader.from(answer).getRest()),
+                    failure -> future.completeExceptionally(new IOException(failure.name())));
+            calls.call(node, method, request, nanos, callback);
         }
         try {
             return environment.get(future, nanos);

@@ -82,8 +82,10 @@ public final class ControlProtocol extends ControlClient {
         answer(RpcMethods.REPLICATION_STATUS, this::onReplication);
         answer(RpcMethods.TRANSFER_LEADERSHIP, this::onTransfer);
         answer(RpcMethods.APPLIED_INDEX, this::onApplied);
-        answer(RpcMethods.CHANGE_REPLICAS, this::onChange);
-        answer(RpcMethods.SPLIT, this::onSplit);
+        answer(
+                RpcMethods.CHANGE_REPLICAS,
+                (from, in, to) -> changes.ask(ReplicaProtocol.Change.decode(in), replyTo(to)));
+        answer(RpcMethods.SPLIT, (from, in, to) -> owners.split(OwnershipProtocol.Split.decode(in), replyTo(to)));
         answer(RpcMethods.OWNERSHIP, this::onOwnership);
         answer(
                 RpcMethods.MERGE_MEASURE,
@@ -268,14 +270,6 @@ public final class ControlProtocol extends ControlClient {
         }
         // A member that has lost unsynced entries must not appear to be up to date.
         return peer.remembers() ? peer.matchIndex() : Math.min(peer.matchIndex(), commitIndex - 1);
-    }
-
-    private void onChange(String from, ByteBuffer payload, Responder responder) {
-        changes.ask(ReplicaProtocol.Change.decode(payload), replyTo(responder));
-    }
-
-    private void onSplit(String from, ByteBuffer payload, Responder responder) {
-        owners.split(OwnershipProtocol.Split.decode(payload), replyTo(responder));
     }
 
     private void onOwnership(String from, ByteBuffer payload, Responder responder) {

@@ -5,8 +5,6 @@ import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.replica.LocalGroups;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
-import java.nio.ByteBuffer;
 
 /**
  * Announces to the other nodes that this node is closing. The announcement is sent before this node hands over its Raft
@@ -42,18 +40,9 @@ public final class Departure {
     public void begin() {
         control.refuseLeaderships();
         for (String peer : peers.others()) {
-            rpc.call(peer, RpcMethods.LEAVING, NOTHING, TIMEOUT_NANOS, new RpcCallback() {
-                @Override
-                public void success(ByteBuffer answer) {
-                    // The peer has been notified.
-                }
-
-                @Override
-                public void failure(RpcFailure failure) {
-                    // The failure can be ignored. Either the peer does not support this announcement, or it will soon
-                    // notice by itself that this node has closed.
-                }
-            });
+            // A peer that misses the announcement either does not support it, or will soon notice by itself that this
+            // node has closed.
+            rpc.call(peer, RpcMethods.LEAVING, NOTHING, TIMEOUT_NANOS, RpcCallback.IGNORED);
         }
     }
 }

@@ -3,8 +3,6 @@ package io.elastickv.embedded.internal.node.control;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
-import java.nio.ByteBuffer;
 import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,16 +49,7 @@ public final class GoneShards {
         }
         LOG.debug("node {}: node {} still has a replica of shard {}, which was merged away", self, node, shard);
         byte[] request = ByteWriter.encode(out -> out.putInt(shard));
-        calls.call(node, RpcMethods.REMOVE_REPLICA, request, TIMEOUT_NANOS, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer answer) {
-                // The node either deletes the replica or reports it again.
-            }
-
-            @Override
-            public void failure(RpcFailure cause) {
-                // The node will report the replica again.
-            }
-        });
+        // The node either deletes the replica or reports it again.
+        calls.call(node, RpcMethods.REMOVE_REPLICA, request, TIMEOUT_NANOS, RpcCallback.IGNORED);
     }
 }

@@ -68,27 +68,20 @@ final class OwnershipChanges {
      * in flight or in the log but not yet applied.
      */
     void fence(int shard, long expectedEpoch, long epoch, Consumer<Answer> answer) {
-        onLeader(
-                shard,
-                host -> {
-                    long now = host.stateMachine().ownership().epoch();
-                    if (now != expectedEpoch) {
-                        answer.accept(Answer.done("the shard's epoch is " + now));
-                    } else {
-                        OwnershipCommand.RaiseEpoch command = new OwnershipCommand.RaiseEpoch(expectedEpoch, epoch);
-                        propose(
-                                host,
-                                CommandCodec.encode(Envelope.of(command)),
-                                answer,
-                                "the shard's epoch is " + epoch);
-                    }
-                },
-                () -> answer.accept(NOT_LEADER));
+        askLeader(shard, answer, host -> {
+            long now = host.stateMachine().ownership().epoch();
+            if (now != expectedEpoch) {
+                answer.accept(Answer.done("the shard's epoch is " + now));
+            } else {
+                OwnershipCommand.RaiseEpoch command = new OwnershipCommand.RaiseEpoch(expectedEpoch, epoch);
+                propose(host, command, answer, "the shard's epoch is " + epoch);
+            }
+        });
     }
 
     /** Splits a shard, unless this split has already happened. */
     void split(OwnershipProtocol.Split request, Consumer<Answer> answer) {
-        onLeader(request.shard(), host -> split(host, request, answer), () -> answer.accept(NOT_LEADER));
+        askLeader(request.shard(), answer, host -> split(host, request, answer));
     }
 
     private void split(ShardHost host, OwnershipProtocol.Split request, Consumer<Answer> answer) {
@@ -220,5 +213,10 @@ final class OwnershipChanges {
             LOG.debug("an ownership request was dropped because the event loop has stopped", e);
             otherwise.run();
         }
+    }
+
+    /** Runs the step as {@link #onLeader} does, and answers {@link State#NO_LEADER} if the step cannot run. */
+    void askLeader(int shard, Consumer<Answer> answer, Consumer<ShardHost> step) {
+        onLeader(shard, step, () -> answer.accept(NOT_LEADER));
     }
 }

@@ -143,22 +143,17 @@ public final class SlotMoves {
      * starts at {@code first}, which must be the shard's first slot.
      */
     void measure(int shard, int first, Consumer<Answer> answer) {
-        owners.onLeader(
-                shard,
-                host -> {
-                    ShardStateMachine machine = host.stateMachine();
-                    Ownership now = machine.ownership();
-                    if (now.given() != null
-                            || now.slots().isEmpty()
-                            || now.slots().first() != first) {
-                        answer.accept(Answer.later(
-                                "the shard's ownership has changed, and the shard owns slots " + now.slots()));
-                        return;
-                    }
-                    Supplier<List<MergeChunk.Session>> sessions = machine.sessions();
-                    later(answer, () -> answer.accept(measured(machine, first, sessions.get())));
-                },
-                () -> answer.accept(NOT_LEADER));
+        owners.askLeader(shard, answer, host -> {
+            ShardStateMachine machine = host.stateMachine();
+            Ownership now = machine.ownership();
+            if (now.given() != null || now.slots().isEmpty() || now.slots().first() != first) {
+                answer.accept(
+                        Answer.later("the shard's ownership has changed, and the shard owns slots " + now.slots()));
+                return;
+            }
+            Supplier<List<MergeChunk.Session>> sessions = machine.sessions();
+            later(answer, () -> answer.accept(measured(machine, first, sessions.get())));
+        });
     }
 
     private Answer measured(ShardStateMachine machine, int first, List<MergeChunk.Session> sessions) {
@@ -207,7 +202,7 @@ public final class SlotMoves {
      * {@link #absorb}.
      */
     void give(OwnershipProtocol.Give request, Consumer<Answer> answer) {
-        owners.onLeader(request.shard(), host -> give(host, request, answer), () -> answer.accept(NOT_LEADER));
+        owners.askLeader(request.shard(), answer, host -> give(host, request, answer));
     }
 
     private void give(ShardHost host, OwnershipProtocol.Give request, Consumer<Answer> answer) {
@@ -293,7 +288,7 @@ public final class SlotMoves {
      * leader.
      */
     void absorb(OwnershipProtocol.Absorb request, Consumer<Answer> answer) {
-        owners.onLeader(request.shard(), host -> absorb(host, request, answer), () -> answer.accept(NOT_LEADER));
+        owners.askLeader(request.shard(), answer, host -> absorb(host, request, answer));
     }
 
     private void absorb(ShardHost host, OwnershipProtocol.Absorb request, Consumer<Answer> answer) {
@@ -339,26 +334,23 @@ public final class SlotMoves {
      * taken the slots over.
      */
     void drop(int shard, long epoch, Consumer<Answer> answer) {
-        owners.onLeader(
-                shard,
-                host -> {
-                    GivenSlots given = host.stateMachine().ownership().given();
-                    if (given == null) {
-                        answer.accept(Answer.done("there is nothing to delete"));
-                    } else if (given.epoch() != epoch) {
-                        answer.accept(Answer.refused(
-                                "cannot delete the data of the slots that the shard handed over in epoch " + epoch
-                                        + ", because the data that awaits deletion is from a different handover, in"
-                                        + " epoch " + given.epoch()));
-                    } else {
-                        owners.propose(
-                                host,
-                                encoded(new OwnershipCommand.DropSlots(epoch)),
-                                answer,
-                                "the slots that were given away have been deleted");
-                    }
-                },
-                () -> answer.accept(NOT_LEADER));
+        owners.askLeader(shard, answer, host -> {
+            GivenSlots given = host.stateMachine().ownership().given();
+            if (given == null) {
+                answer.accept(Answer.done("there is nothing to delete"));
+            } else if (given.epoch() != epoch) {
+                answer.accept(Answer.refused(
+                        "cannot delete the data of the slots that the shard handed over in epoch " + epoch
+                                + ", because the data that awaits deletion is from a different handover, in"
+                                + " epoch " + given.epoch()));
+            } else {
+                owners.propose(
+                        host,
+                        encoded(new OwnershipCommand.DropSlots(epoch)),
+                        answer,
+                        "the slots that were given away have been deleted");
+            }
+        });
     }
 
     private void later(Consumer<Answer> answer, Runnable task) {

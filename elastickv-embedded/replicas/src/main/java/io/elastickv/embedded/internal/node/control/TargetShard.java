@@ -6,7 +6,6 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.placement.load.MemoryReport;
 import io.elastickv.embedded.internal.placement.plan.model.DataSize;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
@@ -44,22 +43,17 @@ record TargetShard(ReplicaChanges.Calls calls, int shard, String leader) {
     }
 
     private void call(int method, byte[] message, long timeoutNanos, Consumer<Answer> answer) {
-        calls.call(leader, method, message, timeoutNanos, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer bytes) {
-                Answer decoded;
-                try {
-                    decoded = ReplicaProtocol.answer(bytes);
-                } catch (IllegalArgumentException e) {
-                    decoded = Answer.later("the answer of node " + leader + " cannot be read: " + e.getMessage());
-                }
-                answer.accept(decoded);
-            }
+        RpcCallback callback = RpcCallback.of(
+                bytes -> answer.accept(decode(bytes)),
+                failure -> answer.accept(Answer.noLeader("node " + leader + " does not answer: " + failure)));
+        calls.call(leader, method, message, timeoutNanos, callback);
+    }
 
-            @Override
-            public void failure(RpcFailure failure) {
-                answer.accept(Answer.noLeader("node " + leader + " does not answer: " + failure));
-            }
-        });
+    private Answer decode(ByteBuffer bytes) {
+        try {
+            return ReplicaProtocol.answer(bytes);
+        } catch (IllegalArgumentException e) {
+            return Answer.later("the answer of node " + leader + " cannot be read: " + e.getMessage());
+        }
     }
 }
