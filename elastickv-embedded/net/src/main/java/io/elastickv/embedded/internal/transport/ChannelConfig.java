@@ -134,7 +134,6 @@ public record ChannelConfig(
         private boolean storageless;
         private Timeouts timeouts = Timeouts.DEFAULT;
         private int maxOutboxBytesPerPeer = DEFAULT_MAX_OUTBOX_BYTES_PER_PEER;
-        private int maxMessageBytes = DEFAULT_MAX_MESSAGE_BYTES;
         private LinkFilter linkFilter = LinkFilter.OPEN;
 
         private Builder(String clusterName, String nodeName, PeerAddress address, long incarnation) {
@@ -185,11 +184,6 @@ public record ChannelConfig(
             return this;
         }
 
-        public Builder maxMessageBytes(int value) {
-            maxMessageBytes = value;
-            return this;
-        }
-
         public Builder linkFilter(LinkFilter value) {
             linkFilter = value;
             return this;
@@ -209,7 +203,7 @@ public record ChannelConfig(
                     incarnation,
                     timeouts,
                     maxOutboxBytesPerPeer,
-                    maxMessageBytes,
+                    DEFAULT_MAX_MESSAGE_BYTES,
                     linkFilter);
         }
     }

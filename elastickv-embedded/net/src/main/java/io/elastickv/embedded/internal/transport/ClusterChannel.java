@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe. No method blocks except {@link #start} and {@link #close}.
  */
-public final class ClusterChannel implements NodeChannel {
+public final class ClusterChannel implements NodeChannel, LinkContext {
     private static final Logger log = LoggerFactory.getLogger(ClusterChannel.class);
     private static final long CLOSE_DRAIN_NANOS = 200_000_000L;
 
@@ -56,8 +56,7 @@ public final class ClusterChannel implements NodeChannel {
     private final TransportThreads threads;
     private final TransportStats stats = new TransportStats();
     private final NodeTcp tcp;
-    private final Context context = new Context();
-    private final LinkTable links = new LinkTable(context);
+    private final LinkTable links = new LinkTable(this);
     private final Wires wires;
     private final LinkMonitor monitor;
     private final NodeRpc rpc = new NodeRpc(this);
@@ -82,7 +81,7 @@ public final class ClusterChannel implements NodeChannel {
 
     ClusterChannel(
             ChannelConfig config, ChannelListener listener, SeedLinks.Resolver resolver, long resolveIntervalNanos) {
-        this.seedLinks = new SeedLinks(context, links, resolver, resolveIntervalNanos);
+        this.seedLinks = new SeedLinks(this, links, resolver, resolveIntervalNanos);
         this.config = config;
         this.nameBytes = Frames.nameBytes(config.nodeName());
         this.headerBytes = Frames.headerBytes(nameBytes.length);
@@ -90,19 +89,19 @@ public final class ClusterChannel implements NodeChannel {
                 new byte[Frames.CLUSTER_ID_BYTES], nameBytes, config.incarnation(), config.storageless());
         this.threads = new TransportThreads(config.nodeName());
         ChannelConfig.Timeouts timeouts = config.timeouts();
-        this.wires = new Wires(context, links);
+        this.wires = new Wires(this, links);
         this.monitor = new LinkMonitor(
-                context,
+                this,
                 links,
                 listener,
                 wires,
                 timeouts.pingIntervalMillis() * 1_000_000L,
                 timeouts.unreachableAfterMillis() * 1_000_000L);
-        this.views = new ViewTracker(context, links, listener);
-        this.receiver = new FrameReceiver(config, listener, context, links, wires, monitor, rpc, sends);
+        this.views = new ViewTracker(this, links, listener);
+        this.receiver = new FrameReceiver(config, listener, this, links, wires, monitor, rpc, sends);
         this.handshakes = new Handshakes(this::announcement, config.tls(), timeouts.connectTimeoutMillis());
         this.tcp = new NodeTcp(receiver, handshakes);
-        this.discovered = new DiscoveredLinks(context, links, seedLinks, resolver, config.discovery());
+        this.discovered = new DiscoveredLinks(this, links, seedLinks, resolver, config.discovery());
     }
 
     private Announcement announcement() {
@@ -269,12 +268,6 @@ public final class ClusterChannel implements NodeChannel {
         return link == null ? Long.MIN_VALUE : link.incarnation;
     }
 
-    /** Returns the last measured round-trip time to a peer in nanoseconds, or -1 if none was measured. */
-    public long roundTripNanos(String peer) {
-        Link link = links.named(peer);
-        return link == null ? -1 : link.roundTripNanos;
-    }
-
     @Override
     public void learnPeer(String name, PeerAddress address) {
 
@@ -300,10 +293,6 @@ public final class ClusterChannel implements NodeChannel {
         return handshakes.refusals();
     }
 
-    public TransportStats.Snapshot stats() {
-        return stats.snapshot();
-    }
-
     @Override
     public long saturatedNanos() {
         return monitor.saturatedNanos();
@@ -318,10 +307,6 @@ public final class ClusterChannel implements NodeChannel {
     /** Returns the JGroups channel, or null before the start. */
     public @Nullable JChannel jgroups() {
         return channel;
-    }
-
-    public NodeTcp transport() {
-        return tcp;
     }
 
     /** Notifies the peers of the shutdown, leaves the JGroups view, and fails all pending RPCs. Idempotent. */
@@ -393,18 +378,16 @@ public final class ClusterChannel implements NodeChannel {
         return config;
     }
 
+    @Override
     public String nodeName() {
         return config.nodeName();
-    }
-
-    public TransportStats counters() {
-        return stats;
     }
 
     public LinkMonitor monitor() {
         return monitor;
     }
 
+    @Override
     public long nanos() {
         return System.nanoTime() - origin;
     }
@@ -442,6 +425,7 @@ public final class ClusterChannel implements NodeChannel {
         }
     }
 
+    @Override
     public void finish(RpcCallback callback, RpcFailure failure) {
         try {
             callback.failure(failure);
@@ -450,6 +434,7 @@ public final class ClusterChannel implements NodeChannel {
         }
     }
 
+    @Override
     public void callbackFailed(Throwable e) {
         stats.callbackFailures.increment();
         if (callbackWarnings.tryAcquire(nanos())) {
@@ -465,81 +450,59 @@ public final class ClusterChannel implements NodeChannel {
         return sum;
     }
 
-    private final class Context implements LinkContext {
-        @Override
-        public String nodeName() {
-            return config.nodeName();
-        }
+    @Override
+    public NodeTcp tcp() {
+        return tcp;
+    }
 
-        @Override
-        public NodeTcp tcp() {
-            return tcp;
-        }
+    @Override
+    public byte[] header() {
+        return header;
+    }
 
-        @Override
-        public byte[] header() {
-            return header;
-        }
+    @Override
+    public int headerBytes() {
+        return headerBytes;
+    }
 
-        @Override
-        public int headerBytes() {
-            return headerBytes;
-        }
+    @Override
+    public int maxOutboxBytes() {
+        return config.maxOutboxBytesPerPeer() + Frames.MAX_ITEM_HEADER_BYTES;
+    }
 
-        @Override
-        public int maxOutboxBytes() {
-            return config.maxOutboxBytesPerPeer() + Frames.MAX_ITEM_HEADER_BYTES;
-        }
+    @Override
+    public int maxItemBytes() {
+        return config.maxMessageBytes() + Frames.MAX_ITEM_HEADER_BYTES;
+    }
 
-        @Override
-        public int maxItemBytes() {
-            return config.maxMessageBytes() + Frames.MAX_ITEM_HEADER_BYTES;
-        }
+    @Override
+    public long reconnectDelayNanos() {
+        return config.timeouts().reconnectDelayMillis() * 1_000_000L;
+    }
 
-        @Override
-        public long reconnectDelayNanos() {
-            return config.timeouts().reconnectDelayMillis() * 1_000_000L;
-        }
+    @Override
+    public TransportStats stats() {
+        return stats;
+    }
 
-        @Override
-        public long nanos() {
-            return ClusterChannel.this.nanos();
-        }
+    @Override
+    public boolean mayReach(Link link) {
+        LinkFilter filter = config.linkFilter();
+        return filter == LinkFilter.OPEN || link.self || filter.allows(localAddress(), link.peerAddress);
+    }
 
-        @Override
-        public TransportStats stats() {
-            return stats;
-        }
+    @Override
+    public boolean mayHear(Link link) {
+        return config.linkFilter().allows(link.peerAddress, localAddress());
+    }
 
-        @Override
-        public boolean mayReach(Link link) {
-            LinkFilter filter = config.linkFilter();
-            return filter == LinkFilter.OPEN || link.self || filter.allows(localAddress(), link.peerAddress);
-        }
+    @Override
+    public void wakeMonitor() {
+        monitor.wake();
+    }
 
-        @Override
-        public boolean mayHear(Link link) {
-            return config.linkFilter().allows(link.peerAddress, localAddress());
-        }
-
-        @Override
-        public void callbackFailed(Throwable e) {
-            ClusterChannel.this.callbackFailed(e);
-        }
-
-        @Override
-        public void wakeMonitor() {
-            monitor.wake();
-        }
-
-        @Override
-        public void finish(RpcCallback callback, RpcFailure failure) {
-            ClusterChannel.this.finish(callback, failure);
-        }
-
-        @Override
-        public Thread thread(String role, Runnable body) {
-            return threads.thread(role, body);
-        }
+    @Override
+    public Thread thread(String role, Runnable body) {
+        return threads.thread(role, body);
     }
 }

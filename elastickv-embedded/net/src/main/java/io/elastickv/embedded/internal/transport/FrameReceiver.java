@@ -153,8 +153,6 @@ public final class FrameReceiver implements NodeTcp.Listener {
 
     private void take(Link arrivedOver, byte[] bytes, int length) {
         IpAddress from = arrivedOver.address;
-        context.stats().framesReceived.increment();
-        context.stats().bytesReceived.add(length);
         ByteBuffer in = ByteBuffer.wrap(bytes, 0, length).asReadOnlyBuffer();
         Frames.Header received = Frames.readHeader(in);
         if (received == null) {
@@ -186,7 +184,6 @@ public final class FrameReceiver implements NodeTcp.Listener {
         }
         LinkTable.Sender sender = links.identify(link, received, bytes);
         if (sender == LinkTable.Sender.STALE || link.token == link.leftToken) {
-            context.stats().framesStale.increment();
             return;
         }
         if (link.duplicateName && duplicateNameWarnings.tryAcquire(context.nanos())) {
@@ -212,7 +209,6 @@ public final class FrameReceiver implements NodeTcp.Listener {
         if (received.destination() != 0 && received.destination() != ownToken) {
             // The frame is addressed to a process that used this address earlier. Reply anyway, so that the sender
             // learns that a new process now has the address.
-            context.stats().framesStale.increment();
             link.outbox.addStamp(Frames.PONG, -1);
             link.signal();
             return;
@@ -268,7 +264,6 @@ public final class FrameReceiver implements NodeTcp.Listener {
         @Override
         public void group(int groupId, ByteBuffer payload) {
             if (link.duplicateName) {
-                context.stats().framesStale.increment();
                 return;
             }
             try {
@@ -287,8 +282,6 @@ public final class FrameReceiver implements NodeTcp.Listener {
         public void response(long id, long incarnation, byte status, ByteBuffer payload) {
             if (incarnation == ownIncarnation) {
                 rpc.response(link, id, status, payload);
-            } else {
-                context.stats().framesStale.increment();
             }
         }
 
@@ -300,9 +293,7 @@ public final class FrameReceiver implements NodeTcp.Listener {
 
         @Override
         public void pong(long stamp) {
-            if (stamp >= 0) {
-                link.roundTripNanos = Math.max(0, context.nanos() - stamp);
-            }
+            // A pong only shows that the peer is alive, which the arrival of its frame has already recorded.
         }
 
         @Override

@@ -162,7 +162,6 @@ public final class Link {
     volatile long createdNanos;
     volatile long reconnectedNanos;
     volatile boolean reachable;
-    volatile long roundTripNanos = -1;
 
     public Link(IpAddress address, boolean self, LinkContext context) {
         this.address = address;
@@ -299,7 +298,7 @@ public final class Link {
             return false;
         }
         address(frame.bytes());
-        count(frame.buffer.limit());
+        countFrame();
         return true;
     }
 
@@ -402,7 +401,7 @@ public final class Link {
             log.error(
                     "{}: sending to {} failed; the queued messages were dropped and the link reconnects",
                     context.nodeName(),
-                    describe(),
+                    this,
                     cause);
         } catch (RuntimeException | Error again) {
             // Memory is still exhausted. The pending RPCs fail when they time out.
@@ -489,7 +488,7 @@ public final class Link {
         } else {
             context.tcp().transmit(address, current, bytes, length);
         }
-        count(length);
+        countFrame();
     }
 
     /** Writes the sender and the destination into the header of a frame. */
@@ -499,9 +498,8 @@ public final class Link {
         LONG.set(frame, Frames.DESTINATION_OFFSET, token);
     }
 
-    private void count(int length) {
+    private void countFrame() {
         context.stats().framesSent.increment();
-        context.stats().bytesSent.add(length);
         lastSendNanos = context.nanos();
     }
 
@@ -542,7 +540,7 @@ public final class Link {
         long pauseNanos = e instanceof HandshakeRefusedException ? REFUSED_PAUSE_NANOS : context.reconnectDelayNanos();
         closedUntilNanos = context.nanos() + pauseNanos;
         if (log.isDebugEnabled()) {
-            log.debug("{}: cannot connect to {}: {}", context.nodeName(), describe(), e.toString());
+            log.debug("{}: cannot connect to {}: {}", context.nodeName(), this, e.toString());
         }
         fail(outbox.dropAll(), true);
         if (e instanceof ConnectException
@@ -557,7 +555,7 @@ public final class Link {
     private void writeFailed(@Nullable Transfer transfer, Exception e) {
         connection = null;
         if (log.isDebugEnabled()) {
-            log.debug("{}: lost the connection to {}: {}", context.nodeName(), describe(), e.toString());
+            log.debug("{}: lost the connection to {}: {}", context.nodeName(), this, e.toString());
         }
         if (transfer != null && !transfer.done()) {
             Call call = transfer.call;
@@ -641,13 +639,9 @@ public final class Link {
         }
     }
 
-    String describe() {
-        String known = name;
-        return known == null ? peerAddress.toString() : known + " (" + peerAddress + ")";
-    }
-
     @Override
     public String toString() {
-        return describe();
+        String known = name;
+        return known == null ? peerAddress.toString() : known + " (" + peerAddress + ")";
     }
 }

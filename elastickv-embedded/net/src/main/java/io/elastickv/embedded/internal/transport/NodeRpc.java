@@ -46,32 +46,23 @@ public final class NodeRpc implements NodeChannel.AddressedRpc {
         handlers.remove(method);
     }
 
-    /** Like {@link #call(String, int, EncodedMessage, long, RpcCallback)}, with a byte array as the payload. */
-    @Override
-    public void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
-        call(peer, method, EncodedMessage.of(payload), timeoutNanos, callback);
-    }
-
     /**
      * Sends a request to the node with the given name. The payload is copied before this method returns.
      *
      * @param timeoutNanos the timeout, measured from this call; the RPC fails at most about 10 ms after the timeout
      */
-    public void call(String peer, int method, EncodedMessage payload, long timeoutNanos, RpcCallback callback) {
-        call(channel.linkTo(peer), method, payload, timeoutNanos, callback);
-    }
-
     @Override
-    public void call(PeerAddress address, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
-        call(address, method, EncodedMessage.of(payload), timeoutNanos, callback);
+    public void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
+        call(channel.linkTo(peer), method, EncodedMessage.of(payload), timeoutNanos, callback);
     }
 
     /**
      * Sends a request to the node at an address, for use before node names are known. The RPC fails with
      * {@link RpcFailure#NOT_SENT} if the host name has not been resolved yet.
      */
-    public void call(PeerAddress address, int method, EncodedMessage payload, long timeoutNanos, RpcCallback callback) {
-        call(channel.linkTo(address), method, payload, timeoutNanos, callback);
+    @Override
+    public void call(PeerAddress address, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
+        call(channel.linkTo(address), method, EncodedMessage.of(payload), timeoutNanos, callback);
     }
 
     private void call(
@@ -110,11 +101,6 @@ public final class NodeRpc implements NodeChannel.AddressedRpc {
         }
     }
 
-    /** Returns the number of RPCs that are waiting for a reply. */
-    public int pendingCalls() {
-        return channel.pendingCalls();
-    }
-
     // The following methods are called by the threads that read frames.
 
     public void request(Link link, String from, long id, int method, ByteBuffer payload) {
@@ -135,7 +121,7 @@ public final class NodeRpc implements NodeChannel.AddressedRpc {
                     e);
             answer.send(Frames.STATUS_FAILED, NOTHING);
         } catch (RuntimeException | Error e) {
-            channel.counters().callbackFailures.increment();
+            channel.stats().callbackFailures.increment();
             log.warn("{}: the handler of method {} failed on a call from {}", channel.nodeName(), method, from, e);
             answer.send(Frames.STATUS_FAILED, NOTHING);
         }
@@ -196,10 +182,10 @@ public final class NodeRpc implements NodeChannel.AddressedRpc {
                         m.size());
                 link.outbox.addResponse(id, incarnation, Frames.STATUS_FAILED, NOTHING);
             } else if (link.incarnation != incarnation) {
-                channel.counters().messagesDropped.increment();
+                channel.stats().messagesDropped.increment();
                 return;
             } else if (!link.outbox.addResponse(id, incarnation, status, m)) {
-                channel.counters().messagesDropped.increment();
+                channel.stats().messagesDropped.increment();
                 // The reply does not fit into the outbox. A short failure reply usually fits, and saves the caller from
                 // waiting for its timeout.
                 link.outbox.addResponse(id, incarnation, Frames.STATUS_FAILED, NOTHING);

@@ -121,10 +121,6 @@ public final class Outbox {
     /** Describes the items that were dropped because they could not be sent. */
     public record Dropped(long lastFrame, List<Transfer> transfers, long bytes) {}
 
-    boolean addGroup(int groupId, EncodedMessage m) {
-        return addGroup(groupId, m, false);
-    }
-
     /**
      * Queues a message of a Raft group. If {@code bulk} is true, the message joins the queue of large items even if it
      * is small.

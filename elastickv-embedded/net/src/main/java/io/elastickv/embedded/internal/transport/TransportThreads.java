@@ -14,10 +14,6 @@ public final class TransportThreads extends DefaultThreadFactory {
         this.prefix = "elastickv-" + nodeName + "-net-";
     }
 
-    static String prefix(String nodeName) {
-        return "elastickv-" + nodeName + "-net-";
-    }
-
     @Override
     protected Thread newThread(Runnable body, String role, String address, String cluster) {
         return thread(role.startsWith(baseName) ? "worker" : role, body);

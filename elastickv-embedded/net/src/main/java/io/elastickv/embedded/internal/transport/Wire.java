@@ -230,7 +230,7 @@ final class Wire {
             if (in.remaining() < Integer.BYTES + length) {
                 break;
             }
-            byte[] frame = loop.frame(length);
+            byte[] frame = loop.frame();
             in.position(in.position() + Integer.BYTES).get(frame, 0, length);
             loop.receiver().wireFrame(link, frame, length);
         }

@@ -43,7 +43,7 @@ public final class WireLoop implements NodeChannel.Poller, AutoCloseable {
     private final Selector selector;
     private final ByteBuffer in = ByteBuffer.allocateDirect(IN_BYTES);
     private final ByteBuffer out = ByteBuffer.allocateDirect(OUT_BYTES);
-    private byte[] frame = new byte[Frames.FRAME_TARGET_BYTES];
+    private final byte[] frame = new byte[Frames.FRAME_TARGET_BYTES];
     private @Nullable ByteBuffer records;
     private @Nullable Thread thread;
     private boolean selected;
@@ -161,10 +161,7 @@ public final class WireLoop implements NodeChannel.Poller, AutoCloseable {
     }
 
     /** Returns a buffer for a frame that is being read. The buffer is reused for the next frame. */
-    byte[] frame(int length) {
-        if (frame.length < length) {
-            frame = new byte[length];
-        }
+    byte[] frame() {
         return frame;
     }
 }

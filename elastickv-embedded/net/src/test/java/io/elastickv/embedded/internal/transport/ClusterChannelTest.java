@@ -192,13 +192,13 @@ class ClusterChannelTest {
     void messagesQueuedForOnePeerShareFrames() throws Exception {
         startCluster(2);
         TestNode one = nodes.get(0);
-        long before = one.channel.stats().framesSent();
+        long before = one.channel.stats().framesSent.sum();
         for (int i = 0; i < 300; i++) {
             one.channel.sendGroup("n2", i, EncodedMessage.of(new byte[100]));
         }
         one.channel.flush();
         await().untilAsserted(() -> assertThat(nodes.get(1).groupCount.get()).isEqualTo(300));
-        assertThat(one.channel.stats().framesSent() - before).isLessThan(20);
+        assertThat(one.channel.stats().framesSent.sum() - before).isLessThan(20);
     }
 
     @Test
@@ -262,7 +262,7 @@ class ClusterChannelTest {
         });
         CompletableFuture<byte[]> call = nodes.get(0).callAsync("n2", 2, new byte[1], seconds(10));
         assertThat(failureOf(call)).isEqualTo(RpcFailure.NO_ANSWER);
-        assertThat(nodes.get(1).channel.stats().callbackFailures()).isZero();
+        assertThat(nodes.get(1).channel.stats().callbackFailures.sum()).isZero();
     }
 
     @Test
@@ -273,7 +273,7 @@ class ClusterChannelTest {
         assertThat(failureOf(nodes.get(0).callAsync("n2", 2, new byte[1], TimeUnit.MILLISECONDS.toNanos(60))))
                 .isEqualTo(RpcFailure.NO_ANSWER);
         assertThat(System.nanoTime() - start).isGreaterThanOrEqualTo(TimeUnit.MILLISECONDS.toNanos(60));
-        assertThat(nodes.get(0).channel.rpc().pendingCalls()).isZero();
+        assertThat(nodes.get(0).channel.pendingCalls()).isZero();
     }
 
     @Test
@@ -281,8 +281,8 @@ class ClusterChannelTest {
         startCluster(2);
         nodes.get(1).channel.rpc().register(2, (from, payload, responder) -> {});
         CompletableFuture<byte[]> call = nodes.get(0).callAsync("n2", 2, new byte[1], TestNode.NEVER.toNanos());
-        await().untilAsserted(() ->
-                assertThat(nodes.get(0).channel.rpc().pendingCalls()).isOne());
+        await().untilAsserted(
+                        () -> assertThat(nodes.get(0).channel.pendingCalls()).isOne());
         nodes.get(1).close();
         assertThat(failureOf(call)).isEqualTo(RpcFailure.NO_ANSWER);
         await().untilAsserted(() -> assertThat(nodes.get(0).reachability).containsExactly("+n2", "-n2"));
@@ -530,7 +530,7 @@ class ClusterChannelTest {
         nodes.get(1).channel.setClusterId(b);
         assertThat(failureOf(nodes.get(0).callAsync("n2", ECHO, new byte[1], seconds(1))))
                 .isEqualTo(RpcFailure.NO_ANSWER);
-        await().until(() -> nodes.get(1).channel.stats().framesOfOtherClusters() > 0);
+        await().until(() -> nodes.get(1).channel.stats().framesOfOtherClusters.sum() > 0);
         await().untilAsserted(
                         () -> assertThat(nodes.get(0).channel.isConnected("n2")).isFalse());
     }
@@ -584,7 +584,7 @@ class ClusterChannelTest {
                 case 0 -> network.partition("n" + (1 + random.nextInt(3)));
                 case 1 -> network.dropOneWay("n" + (1 + random.nextInt(3)), "n" + (1 + random.nextInt(3)));
                 case 2, 3, 4 -> network.heal();
-                case 5 -> nodes.get(random.nextInt(3)).channel.transport().clearConnections(false);
+                case 5 -> nodes.get(random.nextInt(3)).channel.tcp().clearConnections(false);
                 default -> {}
             }
             for (int i = 0; i < 20; i++) {
@@ -623,8 +623,8 @@ class ClusterChannelTest {
         assertThat(twice.get()).isZero();
         assertThat(answered.get()).isPositive();
         for (TestNode node : nodes) {
-            assertThat(node.channel.rpc().pendingCalls()).isZero();
-            assertThat(node.channel.stats().callbackFailures()).isZero();
+            assertThat(node.channel.pendingCalls()).isZero();
+            assertThat(node.channel.stats().callbackFailures.sum()).isZero();
         }
         awaitConnected(nodes);
         assertThat(nodes.get(0).call("n2", ECHO, new byte[1])).hasSize(1);
@@ -652,15 +652,19 @@ class ClusterChannelTest {
             }
             // An exception from the receiver would propagate here and fail the test.
             one.channel
-                    .transport()
+                    .tcp()
                     .receive(
                             unknown,
                             frame,
                             0,
                             random.nextInt(8) == 0 ? 2 + random.nextInt(frame.length - 2) : frame.length);
         }
-        assertThat(one.channel.stats().framesMalformed()).as("seed %d", seed).isPositive();
-        assertThat(one.channel.stats().callbackFailures()).as("seed %d", seed).isZero();
+        assertThat(one.channel.stats().framesMalformed.sum())
+                .as("seed %d", seed)
+                .isPositive();
+        assertThat(one.channel.stats().callbackFailures.sum())
+                .as("seed %d", seed)
+                .isZero();
         assertThat(one.call("n2", ECHO, new byte[] {1})).hasSize(1);
     }
 
@@ -676,7 +680,7 @@ class ClusterChannelTest {
             Frames.putResponse(out, id, 12345, Frames.STATUS_OK, EncodedMessage.of(new byte[1]), 1);
         }
         PeerAddress at = nodes.get(1).channel.localAddress();
-        nodes.get(0).channel.transport().receive(new IpAddress(at.host(), at.port()), out.array(), 0, out.position());
+        nodes.get(0).channel.tcp().receive(new IpAddress(at.host(), at.port()), out.array(), 0, out.position());
         assertThat(failureOf(call)).isEqualTo(RpcFailure.NO_ANSWER);
     }
 

@@ -187,11 +187,11 @@ class FramesTest {
             }
         };
         Outbox outbox = new Outbox(10, 1000);
-        assertThatThrownBy(() -> outbox.addGroup(1, liar))
+        assertThatThrownBy(() -> outbox.addGroup(1, liar, false))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("announced 5");
         assertThat(outbox.waitingBytes()).isZero();
-        assertThat(outbox.addGroup(1, EncodedMessage.of(new byte[3]))).isTrue();
+        assertThat(outbox.addGroup(1, EncodedMessage.of(new byte[3]), false)).isTrue();
         Outbox.OutFrame frame = Objects.requireNonNull(outbox.takeFrame());
         assertThat(frame.buffer.limit()).isEqualTo(10 + Frames.GROUP_HEADER_BYTES + 3);
     }

@@ -24,22 +24,24 @@ class OutboxTest {
     @Test
     void aFullOutboxRejectsItemsUntilAFrameIsTaken() {
         Outbox outbox = new Outbox(40, 1000);
-        assertThat(outbox.addGroup(1, EncodedMessage.of(new byte[900]))).isTrue();
-        assertThat(outbox.addGroup(1, EncodedMessage.of(new byte[200]))).isFalse();
+        assertThat(outbox.addGroup(1, EncodedMessage.of(new byte[900]), false)).isTrue();
+        assertThat(outbox.addGroup(1, EncodedMessage.of(new byte[200]), false)).isFalse();
         assertThat(outbox.addResponse(1, 1, (byte) 0, EncodedMessage.of(new byte[200])))
                 .isFalse();
         assertThat(outbox.addRequest(new Call(IGNORE, 1), 1, EncodedMessage.of(new byte[200])))
                 .isFalse();
         assertThat(outbox.takeFrame()).isNotNull();
         assertThat(outbox.waitingBytes()).isZero();
-        assertThat(outbox.addGroup(1, EncodedMessage.of(new byte[200]))).isTrue();
+        assertThat(outbox.addGroup(1, EncodedMessage.of(new byte[200]), false)).isTrue();
     }
 
     @Test
     void refusesALargeItemBeyondTheBound() {
         Outbox outbox = new Outbox(40, 200_000);
-        assertThat(outbox.addGroup(1, EncodedMessage.of(new byte[150_000]))).isTrue();
-        assertThat(outbox.addGroup(1, EncodedMessage.of(new byte[100_000]))).isFalse();
+        assertThat(outbox.addGroup(1, EncodedMessage.of(new byte[150_000]), false))
+                .isTrue();
+        assertThat(outbox.addGroup(1, EncodedMessage.of(new byte[100_000]), false))
+                .isFalse();
         outbox.endTransfer(Objects.requireNonNull(outbox.peekTransfer()));
         assertThat(outbox.waitingBytes()).isZero();
         assertThat(outbox.isEmpty()).isTrue();
@@ -51,7 +53,7 @@ class OutboxTest {
         Random random = new Random(5);
         int added = 0;
         for (int i = 0; i < 1000; i++) {
-            if (outbox.addGroup(i, EncodedMessage.of(new byte[random.nextInt(5000)]))) {
+            if (outbox.addGroup(i, EncodedMessage.of(new byte[random.nextInt(5000)]), false)) {
                 added++;
             }
         }

@@ -69,7 +69,7 @@ class PeerProcessTest {
         start(TestNode.NEVER);
         Signals.pause(b.process);
         overfillOutboxOfB();
-        assertThat(node.channel.stats().messagesDropped()).isPositive();
+        assertThat(node.channel.stats().messagesDropped.sum()).isPositive();
         assertThat(node.channel.outboxBytes("b")).isLessThanOrEqualTo(35 << 20);
         for (int i = 0; i < 200; i++) {
             assertThat(node.call("c", ECHO, new byte[] {1})).hasSize(1);

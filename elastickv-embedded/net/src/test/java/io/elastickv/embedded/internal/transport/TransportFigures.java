@@ -55,7 +55,7 @@ final class TransportFigures {
         AtomicLong done = new AtomicLong();
         AtomicLong failed = new AtomicLong();
         long[] latencies = new long[4_000_000];
-        long frames = one.channel.stats().framesSent();
+        long frames = one.channel.stats().framesSent.sum();
         long cpu = os.getProcessCpuTime();
         long start = System.nanoTime();
         long end = start + seconds * 1_000_000_000L;
@@ -93,7 +93,7 @@ final class TransportFigures {
                     latencies[n / 2] / 1000,
                     latencies[(int) (n * 0.99)] / 1000,
                     cpu / 1000.0 / done.get(),
-                    (double) done.get() / (one.channel.stats().framesSent() - frames),
+                    (double) done.get() / (one.channel.stats().framesSent.sum() - frames),
                     failed.get());
         }
     }
