@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** A builder for the change from one revision of the catalog to the next. This class is not thread-safe. */
@@ -60,6 +61,14 @@ public final class CatalogEdit {
     public CatalogEdit put(CatalogShard shard) {
         shards.put(shard.id(), shard);
         return this;
+    }
+
+    /** Replaces the record of a Raft group with a changed copy. Does nothing if the group does not exist. */
+    public void update(int id, UnaryOperator<CatalogShard> change) {
+        CatalogShard shard = group(id);
+        if (shard != null) {
+            put(change.apply(shard));
+        }
     }
 
     public CatalogEdit removeShard(int id) {

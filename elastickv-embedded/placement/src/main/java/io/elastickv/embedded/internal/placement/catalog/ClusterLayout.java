@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -347,24 +348,13 @@ public final class ClusterLayout {
         StringBuilder text = new StringBuilder(roster == null ? HEADER_WITH_SUCCESSIONS : HEADER_WITH_ROSTER);
         text.append(formation(), HEADER.length(), formation().length());
         if (roster != null) {
-            text.append("roster=").append(roster.revision).append('\n');
+            text.append(line("roster", roster.revision));
             for (Member member : roster.members) {
-                text.append("node=")
-                        .append(String.join(
-                                " ",
-                                member.name(),
-                                member.host(),
-                                Integer.toString(member.port()),
-                                member.nodeId(),
-                                Long.toString(member.since())))
-                        .append('\n');
+                text.append(line("node", member.name(), member.host(), member.port(), member.nodeId(), member.since()));
             }
         }
         for (DirectoryReplacement replacement : replacements) {
-            text.append("successor=")
-                    .append(String.join(
-                            " ", replacement.node(), Long.toString(replacement.since()), replacement.nodeId()))
-                    .append('\n');
+            text.append(line("successor", replacement.node(), replacement.since(), replacement.nodeId()));
         }
         return text.toString();
     }
@@ -376,15 +366,16 @@ public final class ClusterLayout {
      */
     private String formation() {
         StringBuilder text = new StringBuilder(HEADER).append('\n');
-        text.append("shards=").append(shards).append('\n');
-        text.append("replication=").append(replicationFactor).append('\n');
+        text.append(line("shards", shards));
+        text.append(line("replication", replicationFactor));
         for (Member member : members) {
-            text.append("member=")
-                    .append(String.join(
-                            " ", member.name(), member.host(), Integer.toString(member.port()), member.nodeId()))
-                    .append('\n');
+            text.append(line("member", member.name(), member.host(), member.port(), member.nodeId()));
         }
         return text.toString();
+    }
+
+    private static String line(String name, Object... fields) {
+        return Arrays.stream(fields).map(String::valueOf).collect(Collectors.joining(" ", name + "=", "\n"));
     }
 
     /**

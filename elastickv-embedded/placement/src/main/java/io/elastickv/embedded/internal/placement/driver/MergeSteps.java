@@ -56,11 +56,11 @@ final class MergeSteps implements Steps {
         Operation.MergeShards merge = (Operation.MergeShards) operation.operation();
         CatalogShard right = context.catalog().group(merge.right());
         return switch (operation.at().phase()) {
-            case MEASURE -> aborted(operation, merge, context, why);
+            case MEASURE -> aborted(operation, context, why);
             case GIVE -> {
                 CatalogShard whole =
                         right == null ? null : Steps.fence(right, operation.at().epoch(), context);
-                yield whole == null ? StepResult.STAY : aborted(operation, merge, whole, context, why);
+                yield whole == null ? StepResult.STAY : aborted(operation, whole, context, why);
             }
             // The merge cannot be aborted in these phases, because the source shard has already stopped serving some
             // slots. Two things must still happen: the target shard must take over those slots, and the source shard
@@ -86,31 +86,24 @@ final class MergeSteps implements Steps {
         return operation.at().number() > 1 && (phase == Phase.MEASURE || phase == Phase.GIVE);
     }
 
-    private StepResult aborted(
-            CatalogOperation operation, Operation.MergeShards merge, DriverContext context, String why) {
+    private StepResult aborted(CatalogOperation operation, DriverContext context, String why) {
         return isHalfDone(operation)
                 ? StepResult.failed(
                         "only some slots are merged, and the remaining slots stay in the right shard: " + why,
-                        edit -> stampBoth(edit, merge, context.now()))
-                : StepResult.undone(why, edit -> stampBoth(edit, merge, context.now()));
+                        edit -> stampBoth(edit, operation, context.now()))
+                : StepResult.undone(why, edit -> stampBoth(edit, operation, context.now()));
     }
 
-    private StepResult aborted(
-            CatalogOperation operation,
-            Operation.MergeShards merge,
-            CatalogShard right,
-            DriverContext context,
-            String why) {
-        StepResult end = aborted(operation, merge, context, why);
+    private StepResult aborted(CatalogOperation operation, CatalogShard right, DriverContext context, String why) {
+        StepResult end = aborted(operation, context, why);
         return new StepResult(end.next(), end.outcome(), end.why(), edit -> {
             edit.put(right);
             end.change().accept(edit);
         });
     }
 
-    private static void stampBoth(CatalogEdit edit, Operation.MergeShards merge, long now) {
-        Steps.stampFailure(edit, merge.shard(), now);
-        Steps.stampFailure(edit, merge.right(), now);
+    private static void stampBoth(CatalogEdit edit, CatalogOperation operation, long now) {
+        operation.operation().groups().forEach(shard -> Steps.stampFailure(edit, shard, now));
     }
 
     private StepResult measure(
@@ -119,7 +112,6 @@ final class MergeSteps implements Steps {
             CatalogShard right,
             DriverContext context,
             StepAttempt attempt) {
-        Operation.MergeShards merge = (Operation.MergeShards) operation.operation();
         Ownership owned = context.actions().ownership(right.id());
         if (owned == null) {
             attempt.recordAnswer(Answer.noLeader("shard " + right.id() + " does not answer"), context.now());
@@ -154,7 +146,7 @@ final class MergeSteps implements Steps {
                 yield StepResult.to(
                         operation.at().then(Phase.GIVE, context.now()).moving(epoch, piece));
             }
-            case REFUSED -> aborted(operation, merge, context, answer.text());
+            case REFUSED -> aborted(operation, context, answer.text());
             default -> StepResult.STAY;
         };
     }
@@ -180,8 +172,7 @@ final class MergeSteps implements Steps {
         }
         CatalogShard whole = Steps.fenced(right, owned);
         if (whole != null) {
-            Operation.MergeShards merge = (Operation.MergeShards) operation.operation();
-            return aborted(operation, merge, whole, context, Steps.whyFenced(operation));
+            return aborted(operation, whole, context, Steps.whyFenced(operation));
         }
         return answer.state() == Answer.State.REFUSED
                 ? abort(operation, context, attempt, answer.text())
@@ -271,10 +262,7 @@ final class MergeSteps implements Steps {
     }
 
     private static void merged(CatalogEdit edit, Operation.MergeShards merge, DriverContext context) {
-        CatalogShard left = edit.group(merge.shard());
-        if (left != null) {
-            edit.put(left.with(left.stamps().merged(context.now())));
-        }
+        edit.update(merge.shard(), left -> left.with(left.stamps().merged(context.now())));
     }
 
     private static SlotRange piece(CatalogOperation.At at) {

@@ -4,7 +4,6 @@ import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.placement.catalog.CatalogEdit;
 import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
-import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
 import io.elastickv.embedded.internal.placement.catalog.Phase;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.placement.plan.model.Operation;
@@ -30,21 +29,11 @@ final class RecordSteps implements Steps {
     public StepResult step(CatalogOperation operation, DriverContext context, StepAttempt attempt) {
         if (operation.operation() instanceof Operation.RelieveKey relieve) {
             RelievedKey key = new RelievedKey(relieve.slot(), relieve.key());
-            return StepResult.done("", edit -> {
-                CatalogShard shard = edit.group(relieve.shard());
-                if (shard != null) {
-                    edit.put(shard.relieving(key));
-                }
-            });
+            return StepResult.done("", edit -> edit.update(relieve.shard(), shard -> shard.relieving(key)));
         }
         if (operation.operation() instanceof Operation.EndRelief end) {
             RelievedKey key = new RelievedKey(end.slot(), end.key());
-            return StepResult.done("", edit -> {
-                CatalogShard shard = edit.group(end.shard());
-                if (shard != null) {
-                    edit.put(shard.notRelieving(key));
-                }
-            });
+            return StepResult.done("", edit -> edit.update(end.shard(), shard -> shard.notRelieving(key)));
         }
         return release((Operation.ReleaseNode) operation.operation(), context, attempt);
     }

@@ -222,9 +222,6 @@ final class ReplicaSteps implements Steps {
     }
 
     private static void stampMove(CatalogEdit edit, int group, long now) {
-        CatalogShard shard = edit.group(group);
-        if (shard != null) {
-            edit.put(shard.with(shard.stamps().moved(now)));
-        }
+        edit.update(group, shard -> shard.with(shard.stamps().moved(now)));
     }
 }

@@ -221,13 +221,7 @@ public final class SplitSteps implements Steps {
         }
         Answer answer = attempt.recordAnswer(context.actions().transfer(subject.id(), leader), context.now());
         return switch (answer.state()) {
-            case DONE ->
-                StepResult.done("", edit -> {
-                    CatalogShard shard = edit.group(subject.id());
-                    if (shard != null) {
-                        edit.put(shard.preferring(leader));
-                    }
-                });
+            case DONE -> StepResult.done("", edit -> edit.update(subject.id(), shard -> shard.preferring(leader)));
             case REFUSED -> {
                 // The node that should lead the new shard has refused the leadership. The node may simply not have
                 // applied the split yet, and so have no replica of the new shard. Retry for a limited time, and then

@@ -88,10 +88,7 @@ public interface Steps {
 
     /** Records a failure on the shard, so that the planner leaves the shard alone for a while. */
     static void stampFailure(CatalogEdit edit, int group, long now) {
-        CatalogShard shard = edit.group(group);
-        if (shard != null) {
-            edit.put(shard.with(shard.stamps().failed(now)));
-        }
+        edit.update(group, shard -> shard.with(shard.stamps().failed(now)));
     }
 
     /** Returns the stateless steps for the kind of {@code operation}. */

@@ -18,6 +18,7 @@ import io.elastickv.embedded.internal.placement.catalog.PastOperation;
 import io.elastickv.embedded.internal.placement.catalog.PastOperation.Outcome;
 import io.elastickv.embedded.internal.placement.catalog.Phase;
 import io.elastickv.embedded.internal.placement.catalog.Tombstone;
+import io.elastickv.embedded.internal.placement.plan.Plans;
 import io.elastickv.embedded.internal.placement.plan.model.AutomationSwitches;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.placement.plan.model.Operation;
@@ -712,7 +713,7 @@ class PlacementDriverTest {
         assertThat(rig.begun).isEmpty();
         DryRun plan = rig.driver.plan(rig.world.now);
         assertThat(plan.shards().operations()).isEmpty();
-        assertThat(plan.shards().describe()).contains("automation is OFF").contains("n1 has been down");
+        assertThat(Plans.describe(plan.shards())).contains("automation is OFF").contains("n1 has been down");
         assertThat(rig.state().nodes()).hasSize(4);
         rig.request(new PlacementRequest.SetAutomation(AutomationSwitches.REPAIRS));
         rig.settle(2000, 60);
@@ -731,7 +732,7 @@ class PlacementDriverTest {
         rig.rounds(8);
         DryRun plan = rig.driver.plan(rig.world.now);
         assertThat(plan.shards().operations()).isEmpty();
-        assertThat(plan.shards().describe())
+        assertThat(Plans.describe(plan.shards()))
                 .containsPattern("node n7 is not empty: the current replicas of .* are not known");
         assertThat(rig.state().nodes()).containsKey("n7");
     }

@@ -206,11 +206,11 @@ final class HandOverRuleTest {
     }
 
     private void stopping(String... names) {
-        Arrays.stream(names).forEach(name -> nodes.put(name, nodes.get(name).with(Lifecycle.DRAINING)));
+        Arrays.stream(names).forEach(name -> nodes.put(name, Nodes.with(nodes.get(name), Lifecycle.DRAINING)));
     }
 
     private void down(String name, long forMillis) {
-        nodes.put(name, nodes.get(name).with(Liveness.DOWN, NOW - forMillis));
+        nodes.put(name, Nodes.with(nodes.get(name), Liveness.DOWN, NOW - forMillis));
     }
 
     private List<Operation> operations() {

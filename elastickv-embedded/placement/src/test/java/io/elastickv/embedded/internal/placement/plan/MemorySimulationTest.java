@@ -94,7 +94,7 @@ class MemorySimulationTest {
             for (int i = 0; i < count; i++) {
                 cluster.step();
                 limits.forEach((node, limit) -> assertThat(used(node))
-                        .as(() -> "memory of " + node + " after " + cluster.last.describe())
+                        .as(() -> "memory of " + node + " after " + Plans.describe(cluster.last))
                         .isLessThanOrEqualTo(limit));
             }
         }
@@ -139,7 +139,7 @@ class MemorySimulationTest {
         }
         cluster.failures = 0;
         limited.steps(200);
-        assertThat(limited.isRepaired()).as(cluster.last.describe()).isTrue();
+        assertThat(limited.isRepaired()).as(Plans.describe(cluster.last)).isTrue();
         assertThat(cluster.nodes).doesNotContainKey("n103");
     }
 

@@ -129,11 +129,11 @@ final class PlannerScaleTest {
         SplittableRandom random = new SplittableRandom(1);
         List<NodeState> nodes = new ArrayList<>();
         for (int i = 0; i < nodeCount; i++) {
-            NodeState node = NodeState.active("n" + (10_000 + i), "z" + i % 5);
+            NodeState node = Nodes.active("n" + (10_000 + i), "z" + i % 5);
             if (i % 100 == 50) {
-                node = node.with(NodeState.Liveness.DOWN, 0);
+                node = Nodes.with(node, NodeState.Liveness.DOWN, 0);
             } else if (i % 100 == 60) {
-                node = node.with(NodeState.Lifecycle.DRAINING);
+                node = Nodes.with(node, NodeState.Lifecycle.DRAINING);
             }
             nodes.add(node);
         }

@@ -56,7 +56,7 @@ final class PlannerSimulationTest {
             try {
                 SimulatedCluster cluster = liveThroughTrouble(seed, 0);
                 assertThat(cluster.shares())
-                        .as(cluster.last.describe())
+                        .as(Plans.describe(cluster.last))
                         .allSatisfy((node, share) -> assertThat(share).isLessThan(1.3));
             } catch (AssertionError e) {
                 throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
@@ -76,7 +76,7 @@ final class PlannerSimulationTest {
                 Map<String, Double> use = cluster.use();
                 boolean room = use.values().stream().anyMatch(part -> part <= 0.6);
                 assertThat(shares)
-                        .as(use + " " + cluster.last.describe())
+                        .as(use + " " + Plans.describe(cluster.last))
                         .allSatisfy((node, share) ->
                                 assertThat(share).isLessThan(room && use.get(node) >= 0.8 ? 1.3 : 1000));
             } catch (AssertionError e) {
@@ -130,7 +130,7 @@ final class PlannerSimulationTest {
         int before = cluster.started;
         cluster.steps(30);
         assertThat(cluster.started - before)
-                .as("operations at rest: " + cluster.last.describe())
+                .as("operations at rest: " + Plans.describe(cluster.last))
                 .isZero();
         assertWhole(cluster);
         return cluster;
@@ -178,7 +178,7 @@ final class PlannerSimulationTest {
     static void assertWhole(SimulatedCluster cluster) {
         for (ShardState shard : cluster.shards.values()) {
             assertThat(shard.replicas())
-                    .as(shard + " " + cluster.last.describe())
+                    .as(shard + " " + Plans.describe(cluster.last))
                     .hasSize(3);
             assertThat(shard.replicas()).as(shard.toString()).allSatisfy(replica -> {
                 assertThat(replica.voter()).isTrue();
@@ -295,7 +295,7 @@ final class PlannerSimulationTest {
                             .as(replicas.toString())
                             .isBetween(0.75, 1.3));
             assertThat(led(cluster).values())
-                    .as("what each leads, in terms of the mean: " + cluster.last.describe())
+                    .as("what each leads, in terms of the mean: " + Plans.describe(cluster.last))
                     .allSatisfy(share -> assertThat(share).isBetween(0.9, 1.11));
         }
     }
@@ -389,7 +389,7 @@ final class PlannerSimulationTest {
         cluster.steps(seconds);
         int before = cluster.started;
         cluster.steps(60);
-        assertThat(cluster.started).as(cluster.last.describe()).isEqualTo(before);
+        assertThat(cluster.started).as(Plans.describe(cluster.last)).isEqualTo(before);
     }
 
     @Test

@@ -43,7 +43,7 @@ final class PlannerTest {
 
     private void nodes(String... names) {
         for (String name : names) {
-            nodes.add(NodeState.active(name, ""));
+            nodes.add(Nodes.active(name, ""));
         }
     }
 
@@ -52,7 +52,7 @@ final class PlannerTest {
     }
 
     private void down(String name, long forMillis) {
-        change(name, NodeState.active(name, "").with(NodeState.Liveness.DOWN, NOW - forMillis));
+        change(name, Nodes.with(Nodes.active(name, ""), NodeState.Liveness.DOWN, NOW - forMillis));
     }
 
     private ShardState shard(int id, String... replicas) {
@@ -112,7 +112,7 @@ final class PlannerTest {
     void aSuspectNodeIsLeftAloneHoweverLong() {
         nodes("a", "b", "c", "d");
         shard(1, "a", "b", "c");
-        change("c", NodeState.active("c", "").with(NodeState.Liveness.SUSPECT, 0));
+        change("c", Nodes.with(Nodes.active("c", ""), NodeState.Liveness.SUSPECT, 0));
         assertThat(operations()).isEmpty();
     }
 
@@ -174,24 +174,24 @@ final class PlannerTest {
 
     @Test
     void replacementsGoWhereTheZoneIsFree() {
-        nodes.add(NodeState.active("a", "x"));
-        nodes.add(NodeState.active("b", "y"));
-        nodes.add(NodeState.active("c", "z"));
-        nodes.add(NodeState.active("d", "x"));
-        nodes.add(NodeState.active("e", "z"));
+        nodes.add(Nodes.active("a", "x"));
+        nodes.add(Nodes.active("b", "y"));
+        nodes.add(Nodes.active("c", "z"));
+        nodes.add(Nodes.active("d", "x"));
+        nodes.add(Nodes.active("e", "z"));
         shard(1, "a", "b", "c");
-        change("c", NodeState.active("c", "z").with(NodeState.Liveness.DOWN, 0));
+        change("c", Nodes.with(Nodes.active("c", "z"), NodeState.Liveness.DOWN, 0));
         assertThat(operations()).containsExactly(new Operation.ReplaceDeadReplica(1, 1, "c", "e"));
     }
 
     @Test
     void twoReplicasInAZoneAreSpreadOnceThereIsAThirdZone() {
-        nodes.add(NodeState.active("a", "x"));
-        nodes.add(NodeState.active("b", "y"));
-        nodes.add(NodeState.active("c", "y"));
+        nodes.add(Nodes.active("a", "x"));
+        nodes.add(Nodes.active("b", "y"));
+        nodes.add(Nodes.active("c", "y"));
         shard(1, "c", "b", "a");
         assertThat(operations()).isEmpty();
-        nodes.add(NodeState.active("d", "z"));
+        nodes.add(Nodes.active("d", "z"));
         assertThat(operations()).containsExactly(new Operation.MoveReplica(1, 1, "b", "d"));
     }
 
@@ -200,7 +200,7 @@ final class PlannerTest {
         nodes("a", "b", "c", "d");
         shard(1, "a", "b", "c");
         shard(2, "b", "a", "c");
-        change("a", NodeState.active("a", "").with(NodeState.Lifecycle.DRAINING));
+        change("a", Nodes.with(Nodes.active("a", ""), NodeState.Lifecycle.DRAINING));
         assertThat(operations()).singleElement().isInstanceOf(Operation.TransferLeader.class);
         shards.set(0, SimulatedCluster.led(shards.get(0), "c", "c"));
         assertThat(operations())
@@ -217,7 +217,7 @@ final class PlannerTest {
         nodes("a", "b", "c", "d");
         shard(1, "a", "b", "c");
         shard(2, "b", "a", "c");
-        change("a", NodeState.active("a", "").with(NodeState.Lifecycle.DRAINING));
+        change("a", Nodes.with(Nodes.active("a", ""), NodeState.Lifecycle.DRAINING));
         ShardState one = shards.get(0);
         shards.set(
                 0,
@@ -238,9 +238,9 @@ final class PlannerTest {
     void aDrainWithTooFewOtherNodesIsNotDoneAndSaysSo() {
         nodes("a", "b", "c");
         shard(1, "b", "a", "c");
-        change("a", NodeState.active("a", "").with(NodeState.Lifecycle.DRAINING));
+        change("a", Nodes.with(Nodes.active("a", ""), NodeState.Lifecycle.DRAINING));
         assertThat(operations()).isEmpty();
-        assertThat(plan().describe()).contains("2 of 3 nodes are active, and the replication factor is 3");
+        assertThat(Plans.describe(plan())).contains("2 of 3 nodes are active, and the replication factor is 3");
     }
 
     @Test
@@ -417,7 +417,7 @@ final class PlannerTest {
             load(i, 100, 100, 100, 100);
         }
         assertThat(operations()).containsExactly(new Operation.SplitShard(0, 1, List.of(new SlotRange(2, 99)), "b"));
-        assertThat(plan().describe())
+        assertThat(Plans.describe(plan()))
                 .contains("a carries 1.23 times the mean load that nodes serve as leaders, b carries 0.92", "50 %");
         shards.set(0, SimulatedCluster.stamped(shards.get(0), ShardStamps.NONE.transferred(NOW - 1000)));
         assertThat(operations())
@@ -521,7 +521,7 @@ final class PlannerTest {
     @Test
     void aShardThatIsToBeMergedStaysInAllItsZones() {
         for (String name : List.of("a1", "b1", "c1", "a2", "b2", "c2")) {
-            nodes.add(NodeState.active(name, name.substring(0, 1)));
+            nodes.add(Nodes.active(name, name.substring(0, 1)));
         }
         settings = settings.with(new PlanSettings.Merging(60_000, 10, 100 * MIB, 1));
         ShardState one = shard(1, "a1", "b1", "c1");
@@ -600,7 +600,7 @@ final class PlannerTest {
         down("d", settings.graceMillis());
         settings = settings.with(AutomationSwitches.OFF);
         assertThat(operations()).isEmpty();
-        assertThat(plan().describe())
+        assertThat(Plans.describe(plan()))
                 .contains(
                         "automation is OFF",
                         "of shard 1 into a new shard",
@@ -614,14 +614,14 @@ final class PlannerTest {
         nodes("a", "b", "c");
         shard(1, "a", "b", "c");
         down("c", settings.graceMillis());
-        NodeState d = NodeState.active("d", "");
-        nodes.add(d.with(NodeState.Lifecycle.JOINING));
+        NodeState d = Nodes.active("d", "");
+        nodes.add(Nodes.with(d, NodeState.Lifecycle.JOINING));
         assertThat(operations()).isEmpty();
-        change("d", new NodeState("d", "", d.lifecycle(), d.liveness(), 0, MIB, ShardStamps.NEVER));
+        change("d", Nodes.active("d", "", MIB, ShardStamps.NEVER));
         assertThat(operations()).isEmpty();
-        change("d", new NodeState("d", "", d.lifecycle(), d.liveness(), 0, 100 * MIB, NOW - 1000));
+        change("d", Nodes.active("d", "", 100 * MIB, NOW - 1000));
         assertThat(operations()).isEmpty();
-        change("d", new NodeState("d", "", d.lifecycle(), d.liveness(), 0, 100 * MIB, NOW - 60_000));
+        change("d", Nodes.active("d", "", 100 * MIB, NOW - 60_000));
         assertThat(operations()).hasSize(1);
     }
 
@@ -636,10 +636,9 @@ final class PlannerTest {
         shard(2, "e", "a", "b");
         down("c", settings.graceMillis());
         assertThat(operations()).containsExactly(new Operation.ReplaceDeadReplica(1, 1, "c", "d"));
-        NodeState d = NodeState.active("d", "");
-        change("d", new NodeState("d", "", d.lifecycle(), d.liveness(), 0, Long.MAX_VALUE, NOW - 30_000));
+        change("d", Nodes.active("d", "", Long.MAX_VALUE, NOW - 30_000));
         assertThat(operations()).contains(new Operation.ReplaceDeadReplica(1, 1, "c", "e"));
-        change("d", new NodeState("d", "", d.lifecycle(), d.liveness(), 0, Long.MAX_VALUE, NOW - 300_000));
+        change("d", Nodes.active("d", "", Long.MAX_VALUE, NOW - 300_000));
         assertThat(operations()).containsExactly(new Operation.ReplaceDeadReplica(1, 1, "c", "d"));
     }
 

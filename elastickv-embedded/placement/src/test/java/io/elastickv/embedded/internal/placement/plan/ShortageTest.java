@@ -54,7 +54,7 @@ final class ShortageTest {
         cluster.steps(600);
         assertThat(PlannerSimulationTest.hottest(cluster)).isGreaterThan(2);
         assertThat(cluster.started).as(cluster.counts.toString()).isZero();
-        assertThat(cluster.last.describe())
+        assertThat(Plans.describe(cluster.last))
                 .contains("times the mean load, but only 2")
                 .contains("% of its capacity is in use");
     }
@@ -72,7 +72,7 @@ final class ShortageTest {
             cluster.steps(900);
             int before = cluster.started;
             cluster.steps(600);
-            assertThat(cluster.started).as(cluster.last.describe()).isEqualTo(before);
+            assertThat(cluster.started).as(Plans.describe(cluster.last)).isEqualTo(before);
         }
     }
 
@@ -88,7 +88,7 @@ final class ShortageTest {
         cluster.steps(900); // Two cold shards are merged, because the split added a shard.
         int before = cluster.started;
         cluster.steps(600);
-        assertThat(cluster.started).as(cluster.last.describe()).isEqualTo(before);
+        assertThat(cluster.started).as(Plans.describe(cluster.last)).isEqualTo(before);
         assertThat(mostUsed(cluster)).isLessThan(0.8);
     }
 
@@ -115,7 +115,7 @@ final class ShortageTest {
         cluster.nodes.keySet().forEach(node -> cluster.otherwiseUsed.put(node, 0.95));
         cluster.steps(300);
         assertThat(cluster.started).as(cluster.counts.toString()).isZero();
-        assertThat(cluster.last.describe()).contains("no other node has capacity left for the load");
+        assertThat(Plans.describe(cluster.last)).contains("no other node has capacity left for the load");
         cluster.unheard.add("n104");
         cluster.steps(30);
         assertThat(cluster.started)
@@ -162,7 +162,7 @@ final class ShortageTest {
                     .allSatisfy(count -> assertThat(count).isBetween(3, 5));
             int before = cluster.started;
             cluster.steps(300);
-            assertThat(cluster.started).as(cluster.last.describe()).isEqualTo(before);
+            assertThat(cluster.started).as(Plans.describe(cluster.last)).isEqualTo(before);
         }
     }
 }

@@ -135,7 +135,7 @@ final class SimulatedCluster {
     }
 
     void addNode(String name, String zone) {
-        nodes.put(name, NodeState.active(name, zone));
+        nodes.put(name, Nodes.active(name, zone));
     }
 
     /**
@@ -219,15 +219,15 @@ final class SimulatedCluster {
     }
 
     void kill(String node) {
-        nodes.computeIfPresent(node, (name, state) -> state.with(NodeState.Liveness.DOWN, now));
+        nodes.computeIfPresent(node, (name, state) -> Nodes.with(state, NodeState.Liveness.DOWN, now));
     }
 
     void revive(String node) {
-        nodes.computeIfPresent(node, (name, state) -> state.with(NodeState.Liveness.UP, now));
+        nodes.computeIfPresent(node, (name, state) -> Nodes.with(state, NodeState.Liveness.UP, now));
     }
 
     void drain(String node) {
-        nodes.computeIfPresent(node, (name, state) -> state.with(NodeState.Lifecycle.DRAINING));
+        nodes.computeIfPresent(node, (name, state) -> Nodes.with(state, NodeState.Lifecycle.DRAINING));
     }
 
     boolean isUp(String node) {

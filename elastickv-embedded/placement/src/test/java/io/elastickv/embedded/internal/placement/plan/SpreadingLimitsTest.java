@@ -42,7 +42,7 @@ final class SpreadingLimitsTest {
 
     /** Adds a shard with ten equally loaded slots. The first of the given nodes leads the shard. */
     private void shard(int id, double ops, String... replicas) {
-        Arrays.stream(replicas).forEach(node -> nodes.putIfAbsent(node, NodeState.active(node, "")));
+        Arrays.stream(replicas).forEach(node -> nodes.putIfAbsent(node, Nodes.active(node, "")));
         shards.put(
                 id,
                 new ShardState(
@@ -105,7 +105,7 @@ final class SpreadingLimitsTest {
         changing = true;
 
         assertThat(planned(Rule.LOAD_BALANCE)).isEmpty();
-        assertThat(plan().describe()).contains("the loads are not known yet");
+        assertThat(Plans.describe(plan())).contains("the loads are not known yet");
     }
 
     @Test
@@ -140,8 +140,8 @@ final class SpreadingLimitsTest {
         shards.put(4, SimulatedCluster.led(shards.get(4), null, null));
         assertThat(planned(Rule.LOAD_BALANCE)).isEmpty();
 
-        nodes.put("d", nodes.get("d").with(NodeState.Liveness.DOWN, 0));
-        nodes.put("e", nodes.get("e").with(NodeState.Liveness.DOWN, 0));
+        nodes.put("d", Nodes.with(nodes.get("d"), NodeState.Liveness.DOWN, 0));
+        nodes.put("e", Nodes.with(nodes.get("e"), NodeState.Liveness.DOWN, 0));
         assertThat(planned(Rule.LOAD_BALANCE)).hasSize(2);
     }
 
@@ -160,7 +160,7 @@ final class SpreadingLimitsTest {
     @Test
     void aPassPlansOnlyALimitedNumberOfMovesThatCannotStart() {
         settings = settings.withReplicationFactor(1);
-        nodes.put("b", NodeState.active("b", ""));
+        nodes.put("b", Nodes.active("b", ""));
         for (int id = 0; id < 500; id++) {
             shard(id, 100, "a");
         }
@@ -177,7 +177,7 @@ final class SpreadingLimitsTest {
         settings = settings.with(AutomationSwitches.OFF);
 
         assertThat(plan().operations()).isEmpty();
-        assertThat(plan().describe()).contains("allowed it, the planner would split");
+        assertThat(Plans.describe(plan())).contains("allowed it, the planner would split");
     }
 
     @Test
@@ -217,7 +217,7 @@ final class SpreadingLimitsTest {
         nodes.keySet().forEach(node -> use.put(node, node.equals("a") ? 1.0 : 0.1));
         assertThat(planned(Rule.COUNT_BALANCE)).isEmpty();
 
-        nodes.put("new", NodeState.active("new", ""));
+        nodes.put("new", Nodes.active("new", ""));
         assertThat(planned(Rule.COUNT_BALANCE)).isNotEmpty();
         nodes.remove("new");
 

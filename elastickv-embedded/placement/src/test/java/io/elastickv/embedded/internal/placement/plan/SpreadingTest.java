@@ -57,7 +57,7 @@ final class SpreadingTest {
         cluster.steps(30);
         int before = cluster.started;
         cluster.steps(120);
-        assertThat(cluster.started).as(cluster.last.describe()).isEqualTo(before);
+        assertThat(cluster.started).as(Plans.describe(cluster.last)).isEqualTo(before);
     }
 
     @Test

@@ -64,28 +64,6 @@ public record NodeState(
         Objects.requireNonNull(liveness);
     }
 
-    /** Creates the state of a node that is not disposable. */
-    public NodeState(
-            String name,
-            String zone,
-            Lifecycle lifecycle,
-            Liveness liveness,
-            long livenessSinceMillis,
-            long freeBytes,
-            long refusedMillis) {
-        this(
-                name,
-                zone,
-                lifecycle,
-                liveness,
-                livenessSinceMillis,
-                freeBytes,
-                refusedMillis,
-                ShardStamps.NEVER,
-                0,
-                false);
-    }
-
     /** Returns whether the node's name and data directory end with its process. */
     public boolean isDisposable() {
         return disposableGraceMillis > 0;
@@ -94,40 +72,5 @@ public record NodeState(
     /** Returns how long the node may be down before it counts as lost. */
     public long graceMillis(PlanSettings settings) {
         return isDisposable() ? disposableGraceMillis : settings.graceMillis();
-    }
-
-    /** Returns an active, reachable node with unknown free space. */
-    public static NodeState active(String name, String zone) {
-        return new NodeState(name, zone, Lifecycle.ACTIVE, Liveness.UP, 0, Long.MAX_VALUE, ShardStamps.NEVER);
-    }
-
-    /** Returns a copy with the given lifecycle. */
-    public NodeState with(Lifecycle other) {
-        return new NodeState(
-                name,
-                zone,
-                other,
-                liveness,
-                livenessSinceMillis,
-                freeBytes,
-                refusedMillis,
-                activeSinceMillis,
-                disposableGraceMillis,
-                latecomer);
-    }
-
-    /** Returns a copy that has had the given liveness since {@code sinceMillis}. */
-    public NodeState with(Liveness other, long sinceMillis) {
-        return new NodeState(
-                name,
-                zone,
-                lifecycle,
-                other,
-                sinceMillis,
-                freeBytes,
-                refusedMillis,
-                activeSinceMillis,
-                disposableGraceMillis,
-                latecomer);
     }
 }

@@ -46,30 +46,4 @@ public record Plan(List<Step> operations, List<NotDone> notDone, String summary)
             return reason.startsWith(NO_MEMORY);
         }
     }
-
-    /** Returns the plan as text, with one line for each operation and for each group of actions not taken. */
-    public String describe() {
-        StringBuilder text = new StringBuilder(summary).append('\n');
-        for (Step step : operations) {
-            text.append("do ")
-                    .append(step.operation())
-                    .append(" (")
-                    .append(step.rule())
-                    .append("): ")
-                    .append(step.reason())
-                    .append('\n');
-        }
-        for (NotDone not : notDone) {
-            text.append("leave ").append(not.subject());
-            if (not.count() > 1) {
-                text.append(" and ").append(not.count() - 1).append(" more");
-            }
-            text.append(" (")
-                    .append(not.rule())
-                    .append("): ")
-                    .append(not.reason())
-                    .append('\n');
-        }
-        return text.toString();
-    }
 }
