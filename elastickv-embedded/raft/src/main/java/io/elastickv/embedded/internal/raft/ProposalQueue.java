@@ -84,17 +84,14 @@ final class ProposalQueue {
                 if (outcome instanceof Proposal.Accepted accepted) {
                     accepted(accepted.firstIndex() + i - from, accepted.term(), callback);
                 } else if (outcome instanceof Proposal.NotLeader notLeader) {
-                    answers.deliver(() -> callback.notProposed(Refusal.NOT_LEADER, node(notLeader.leaderHint())));
+                    answers.deliver(() ->
+                            callback.notProposed(Refusal.NOT_LEADER, ReplicaGroup.nodeOf(notLeader.leaderHint())));
                 } else {
                     answers.deliver(() -> callback.notProposed(Refusal.OVERLOADED, null));
                 }
             }
             from = to;
         }
-    }
-
-    private static @Nullable String node(@Nullable String member) {
-        return member == null ? null : MemberId.node(member);
     }
 
     /** Registers the callback for an appended entry. Calls must be made in ascending order of index. */

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.internal.raft.core.RaftConfigs;
 import io.elastickv.embedded.internal.raft.core.model.LeaseTimes;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessage.AppendRequest;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessage.AppendResponse;
@@ -34,7 +35,7 @@ class ReplicaLeaseTest {
     void aLeaderWithALease() {
         replica = new ReplicaFixture(
                 directory,
-                config -> config.withLeases(new LeaseTimes(LEASE.toNanos(), LEASE.toNanos())),
+                config -> RaftConfigs.withLeases(config, new LeaseTimes(LEASE.toNanos(), LEASE.toNanos())),
                 options -> options,
                 "n1",
                 "n1",

@@ -7,15 +7,12 @@ public final class LogFormatException extends LogException {
 
     private static final String NEWER = "Start the version that wrote it, or a newer one.";
 
-    private final Path file;
-
     public LogFormatException(Path file, String what) {
         this(file, what, NEWER);
     }
 
     private LogFormatException(Path file, String what, String remedy) {
         super(file + ": " + what + ". " + remedy, null);
-        this.file = file;
     }
 
     /** Returns the exception for a segment with an unsupported version or flags. */
@@ -29,10 +26,5 @@ public final class LogFormatException extends LogException {
                         ? "The segment's format is older than that of release 0.0.1. Keep a copy of the"
                                 + " directory, then replace this node with an empty node."
                         : NEWER);
-    }
-
-    /** Returns the file that could not be read. */
-    public Path file() {
-        return file;
     }
 }

@@ -11,16 +11,8 @@ import java.nio.file.Path;
  */
 public final class LogIoException extends LogException {
 
-    private final Path file;
-
     public LogIoException(Path file, String action, IOException cause) {
         super(message(file, action, cause), cause);
-        this.file = file;
-    }
-
-    /** Returns the affected file or directory. */
-    public Path file() {
-        return file;
     }
 
     private static String message(Path file, String action, IOException cause) {

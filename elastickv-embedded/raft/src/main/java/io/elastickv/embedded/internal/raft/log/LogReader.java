@@ -145,7 +145,6 @@ final class LogReader {
             return;
         }
         executor.shutdown();
-        boolean interrupted = false;
         try {
             if (Thread.currentThread() != thread && executor.awaitTermination(10, TimeUnit.SECONDS)) {
                 closeFiles();
@@ -154,9 +153,6 @@ final class LogReader {
                         "node {}: the log reader thread has not stopped, so its files remain open", options.nodeName());
             }
         } catch (InterruptedException e) {
-            interrupted = true;
-        }
-        if (interrupted) {
             Thread.currentThread().interrupt();
         }
     }

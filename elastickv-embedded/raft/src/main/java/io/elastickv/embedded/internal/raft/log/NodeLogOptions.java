@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -114,57 +115,39 @@ public record NodeLogOptions(
     }
 
     public NodeLogOptions withDurability(SyncMode value) {
-        Draft draft = new Draft(this);
-        draft.durability = value;
-        return draft.options();
+        return with(draft -> draft.durability = value);
     }
 
     public NodeLogOptions withSegmentBytes(long value) {
-        Draft draft = new Draft(this);
-        draft.segmentBytes = value;
-        return draft.options();
+        return with(draft -> draft.segmentBytes = value);
     }
 
     public NodeLogOptions withPreallocateBytes(int value) {
-        Draft draft = new Draft(this);
-        draft.preallocateBytes = value;
-        return draft.options();
+        return with(draft -> draft.preallocateBytes = value);
     }
 
     public NodeLogOptions withMaxRecordBytes(int value) {
-        Draft draft = new Draft(this);
-        draft.maxRecordBytes = value;
-        return draft.options();
+        return with(draft -> draft.maxRecordBytes = value);
     }
 
     public NodeLogOptions withFiles(NodeFiles value) {
-        Draft draft = new Draft(this);
-        draft.files = value;
-        return draft.options();
+        return with(draft -> draft.files = value);
     }
 
     public NodeLogOptions withSalts(LongSupplier value) {
-        Draft draft = new Draft(this);
-        draft.salts = value;
-        return draft.options();
+        return with(draft -> draft.salts = value);
     }
 
     public NodeLogOptions withMaxSpareSegments(int value) {
-        Draft draft = new Draft(this);
-        draft.maxSpareSegments = value;
-        return draft.options();
+        return with(draft -> draft.maxSpareSegments = value);
     }
 
     public NodeLogOptions withBootId(Supplier<String> value) {
-        Draft draft = new Draft(this);
-        draft.bootId = value;
-        return draft.options();
+        return with(draft -> draft.bootId = value);
     }
 
     NodeLogOptions withNanos(LongSupplier value) {
-        Draft draft = new Draft(this);
-        draft.nanos = value;
-        return draft.options();
+        return with(draft -> draft.nanos = value);
     }
 
     /**
@@ -180,8 +163,12 @@ public record NodeLogOptions(
      * {@link NodeLog#step}.
      */
     public NodeLogOptions withStepping() {
+        return with(draft -> draft.stepping = true);
+    }
+
+    private NodeLogOptions with(Consumer<Draft> change) {
         Draft draft = new Draft(this);
-        draft.stepping = true;
+        change.accept(draft);
         return draft.options();
     }
 

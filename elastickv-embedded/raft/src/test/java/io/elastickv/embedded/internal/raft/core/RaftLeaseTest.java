@@ -24,7 +24,7 @@ class RaftLeaseTest {
             new LeaseTimes(LEASE_MILLIS * ScriptedCluster.MILLI, LEASE_MILLIS * ScriptedCluster.MILLI);
 
     private final ScriptedCluster cluster =
-            new ScriptedCluster(3, 100, RaftConfig.of("n1").withLeases(TIMES));
+            new ScriptedCluster(3, 100, RaftConfigs.withLeases(RaftConfig.of("n1"), TIMES));
 
     @BeforeEach
     void aLeaderWithALease() {
@@ -218,7 +218,7 @@ class RaftLeaseTest {
 
     @Test
     void aSingleVoterRestartsWithoutWaitingForAPromise() {
-        ScriptedCluster one = new ScriptedCluster(1, 100, RaftConfig.of("n1").withLeases(TIMES));
+        ScriptedCluster one = new ScriptedCluster(1, 100, RaftConfigs.withLeases(RaftConfig.of("n1"), TIMES));
         one.elect("n1");
         one.crash("n1");
         one.start("n1");

@@ -117,7 +117,8 @@ class RaftPairTest {
 
     @Test
     void theWinnerStopsRenewingItsPromiseAndWaitsForItsEnd() {
-        c = new ScriptedCluster(2, 4_096, RaftConfig.of("n1").withLeases(new LeaseTimes(500 * MILLI, 500 * MILLI)));
+        c = new ScriptedCluster(
+                2, 4_096, RaftConfigs.withLeases(RaftConfig.of("n1"), new LeaseTimes(500 * MILLI, 500 * MILLI)));
         begin();
         for (int i = 0; i < 4; i++) {
             assertThat(outlive("n2")).isFalse();

@@ -94,24 +94,6 @@ public record RaftConfig(
                 MAX_SMALL_APPEND_BYTES);
     }
 
-    /** Returns a copy with different leader lease durations. */
-    public RaftConfig withLeases(LeaseTimes newLeases) {
-        return new RaftConfig(
-                self,
-                electionTimeoutNanos,
-                heartbeatIntervalNanos,
-                maxEntriesPerAppend,
-                maxBytesPerAppend,
-                maxInFlightAppends,
-                maxInFlightBytes,
-                maxUncommittedEntries,
-                maxUncommittedBytes,
-                maxCachedEntryBytes,
-                preferredLeader,
-                newLeases,
-                maxSmallAppendBytes);
-    }
-
     /**
      * Returns settings for a local network, with an election timeout of 1 s, a heartbeat interval of 100 ms, and append
      * windows of a few megabytes.
