@@ -13,32 +13,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Explains why the cluster has not formed or has no leader, as far as this node can tell. Thread-safe. */
-final class Diagnosis implements ConsensusEngine.Problems {
-
-    private final String self;
-    private final EngineSettings settings;
-    private final Roster roster;
-    private final RaftChannel channel;
-    private final Supplier<RaftStatus> group;
-
-    /** Null if the node is storage-less. */
-    private final @Nullable SafeRaft raft;
-
-    Diagnosis(
-            String self,
-            EngineSettings settings,
-            Roster roster,
-            RaftChannel channel,
-            Supplier<RaftStatus> group,
-            @Nullable SafeRaft raft) {
-        this.group = group;
-        this.self = self;
-        this.settings = settings;
-        this.roster = roster;
-        this.channel = channel;
-        this.raft = raft;
-    }
+/**
+ * Explains why the cluster has not formed or has no leader, as far as this node can tell. Thread-safe.
+ *
+ * @param raft null if the node is storage-less
+ */
+record Diagnosis(
+        String self,
+        EngineSettings settings,
+        Roster roster,
+        RaftChannel channel,
+        Supplier<RaftStatus> group,
+        @Nullable SafeRaft raft)
+        implements ConsensusEngine.Problems {
 
     @Override
     public String startup() {

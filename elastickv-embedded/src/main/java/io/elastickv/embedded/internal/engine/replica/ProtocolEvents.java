@@ -10,29 +10,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 
 /** Passes the protocol's events and requests to the replica's event loop, in their original order. Thread-safe. */
-final class ProtocolEvents implements ReplicatedState {
-
-    private final String engineName;
-    private final HostedReplica replica;
-    private final Recovery recovery;
-    private final Applier applier;
-    private final Proposals proposals;
-    private final ReplicaCheckpoints checkpoints;
-
-    ProtocolEvents(
-            String engineName,
-            HostedReplica replica,
-            Recovery recovery,
-            Applier applier,
-            Proposals proposals,
-            ReplicaCheckpoints checkpoints) {
-        this.engineName = engineName;
-        this.replica = replica;
-        this.recovery = recovery;
-        this.applier = applier;
-        this.proposals = proposals;
-        this.checkpoints = checkpoints;
-    }
+record ProtocolEvents(
+        String engineName,
+        HostedReplica replica,
+        Recovery recovery,
+        Applier applier,
+        Proposals proposals,
+        ReplicaCheckpoints checkpoints)
+        implements ReplicatedState {
 
     @Override
     public SnapshotPoint startingPoint() {
