@@ -16,7 +16,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -71,8 +70,8 @@ public final class Databases implements AutoCloseable {
                     e);
         }
         // After the shutdown, a task runs in its caller, where it fails at once.
-        readers = newReaders(node, READER);
-        scanners = newReaders(node, READER + "-long");
+        readers = Workers.pool(READERS, NodeThreads.named(node, READER));
+        scanners = Workers.pool(READERS, NodeThreads.named(node, READER + "-long"));
         workers = new Workers(node);
         long rowBytes = RowCache.shareOf(memoryBytes);
         rows = RowCache.shared(rowBytes);
@@ -84,19 +83,6 @@ public final class Databases implements AutoCloseable {
                 node,
                 RocksDB.rocksdbVersion(),
                 memoryBytes >> 20);
-    }
-
-    private static ThreadPoolExecutor newReaders(String node, String role) {
-        ThreadPoolExecutor threads = new ThreadPoolExecutor(
-                READERS,
-                READERS,
-                10,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(),
-                NodeThreads.named(node, role),
-                (task, pool) -> task.run());
-        threads.allowCoreThreadTimeOut(true);
-        return threads;
     }
 
     private void deleteWorkingFiles() throws IOException {

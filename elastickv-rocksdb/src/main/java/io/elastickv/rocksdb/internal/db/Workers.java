@@ -36,7 +36,7 @@ public final class Workers implements Executor {
         polls.allowCoreThreadTimeOut(true);
     }
 
-    private static ThreadPoolExecutor pool(int threads, ThreadFactory factory) {
+    static ThreadPoolExecutor pool(int threads, ThreadFactory factory) {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
                 threads,
                 threads,
