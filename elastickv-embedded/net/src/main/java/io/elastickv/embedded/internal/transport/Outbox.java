@@ -256,6 +256,7 @@ public final class Outbox {
     }
 
     /** Returns a frame with room for {@code itemBytes} more bytes, or null if the outbox is full. */
+    @GuardedBy("this")
     private @Nullable OutFrame roomFor(int itemBytes) {
         if (bytes + itemBytes > maxBytes) {
             return null;
