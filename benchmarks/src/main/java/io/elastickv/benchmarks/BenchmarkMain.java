@@ -1,5 +1,10 @@
 package io.elastickv.benchmarks;
 
+import io.elastickv.benchmarks.measure.OptionLimits;
+import io.elastickv.benchmarks.service.ComparisonRun;
+import io.elastickv.benchmarks.cluster.Workspace;
+import io.elastickv.benchmarks.cluster.OtherBuild;
+import io.elastickv.benchmarks.cluster.BenchmarkCluster;
 import io.elastickv.benchmarks.elastic.ElasticCommand;
 import io.elastickv.benchmarks.elastic.HotShardRun;
 import io.elastickv.benchmarks.elastic.OverloadCommand;
@@ -62,7 +67,6 @@ public final class BenchmarkMain implements Callable<Integer> {
     private static final int CONTENTION_ROUNDS = 3;
     private static final int CONTENTION_SECONDS = 2;
     private static final int CONTENTION_WARMUP_SECONDS = 6;
-    public static final int MAX_KEYS = 50_000_000;
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -184,13 +188,13 @@ public final class BenchmarkMain implements Callable<Integer> {
             seconds = given.matchedOptionValue("--seconds", CONTENTION_SECONDS);
             warmupSeconds = given.matchedOptionValue("--warmup", CONTENTION_WARMUP_SECONDS);
         }
-        check("--seconds", seconds, 1, 3600);
-        check("--warmup", warmupSeconds, 0, 3600);
-        check("--keys", keys, 1, MAX_KEYS);
-        check("--value-bytes", valueBytes, 0, 1 << 20);
-        outstanding.forEach(count -> check("--outstanding", count, 1, MAX_OUTSTANDING));
-        check("--load", load, 1, MAX_OUTSTANDING);
-        check("--rounds", rounds, 1, 1000);
+        OptionLimits.check(spec, "--seconds", seconds, 1, 3600);
+        OptionLimits.check(spec, "--warmup", warmupSeconds, 0, 3600);
+        OptionLimits.check(spec, "--keys", keys, 1, OptionLimits.MAX_KEYS);
+        OptionLimits.check(spec, "--value-bytes", valueBytes, 0, 1 << 20);
+        outstanding.forEach(count -> OptionLimits.check(spec, "--outstanding", count, 1, MAX_OUTSTANDING));
+        OptionLimits.check(spec, "--load", load, 1, MAX_OUTSTANDING);
+        OptionLimits.check(spec, "--rounds", rounds, 1, 1000);
         boolean compares = contention != null || against != null;
         long chosen =
                 Stream.of(idle, tls, services, compares).filter(given -> given).count();
@@ -244,14 +248,5 @@ public final class BenchmarkMain implements Callable<Integer> {
                 .run(settings, directory);
     }
 
-    private void check(String option, int value, int least, int most) {
-        check(spec, option, value, least, most);
-    }
 
-    public static void check(CommandSpec spec, String option, int value, int least, int most) {
-        if (value < least || value > most) {
-            throw new ParameterException(
-                    spec.commandLine(), option + " " + value + ": must be within " + least + "-" + most);
-        }
-    }
 }

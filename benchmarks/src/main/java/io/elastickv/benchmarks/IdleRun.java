@@ -1,5 +1,6 @@
 package io.elastickv.benchmarks;
 
+import io.elastickv.benchmarks.cluster.BenchmarkCluster;
 import io.elastickv.benchmarks.measure.ProcessUsage;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,5 +1,9 @@
 package io.elastickv.benchmarks;
 
+import io.elastickv.benchmarks.measure.OptionLimits;
+import io.elastickv.benchmarks.cluster.Workspace;
+import io.elastickv.benchmarks.cluster.SingleNode;
+import io.elastickv.benchmarks.cluster.BenchmarkCluster;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.redis.RedisAdapter;
 import io.elastickv.samples.LocalCluster;
@@ -63,11 +67,11 @@ final class RedisCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        BenchmarkMain.check(spec, "--millis", millis, 1, 600_000);
-        BenchmarkMain.check(spec, "--rounds", rounds, 1, 100);
-        BenchmarkMain.check(spec, "--warmup-passes", warmupPasses, 1, 100);
-        pipelines.forEach(pipeline -> BenchmarkMain.check(spec, "--pipelines", pipeline, 1, 10_000));
-        sizes.forEach(size -> BenchmarkMain.check(spec, "--sizes", size, 1, BenchmarkMain.MAX_KEYS));
+        OptionLimits.check(spec, "--millis", millis, 1, 600_000);
+        OptionLimits.check(spec, "--rounds", rounds, 1, 100);
+        OptionLimits.check(spec, "--warmup-passes", warmupPasses, 1, 100);
+        pipelines.forEach(pipeline -> OptionLimits.check(spec, "--pipelines", pipeline, 1, 10_000));
+        sizes.forEach(size -> OptionLimits.check(spec, "--sizes", size, 1, OptionLimits.MAX_KEYS));
         BenchmarkCluster.Settings settings = new BenchmarkCluster.Settings(8, StorageEngine.OFF_HEAP);
         List<RedisAdapter> adapters = new ArrayList<>();
         try (TemporaryDirectory directory = workspace.create();

@@ -1,5 +1,8 @@
 package io.elastickv.benchmarks;
 
+import io.elastickv.benchmarks.service.ComparisonRun;
+import io.elastickv.benchmarks.cluster.OtherBuild;
+import io.elastickv.benchmarks.cluster.BenchmarkCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 

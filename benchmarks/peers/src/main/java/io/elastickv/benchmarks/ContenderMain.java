@@ -1,5 +1,6 @@
 package io.elastickv.benchmarks;
 
+import io.elastickv.benchmarks.cluster.ChildJvm;
 import io.elastickv.benchmarks.measure.ClosedLoop;
 import io.elastickv.benchmarks.measure.Load;
 import io.elastickv.benchmarks.measure.ProcessUsage;

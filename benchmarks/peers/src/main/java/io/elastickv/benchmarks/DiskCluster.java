@@ -1,5 +1,6 @@
 package io.elastickv.benchmarks;
 
+import io.elastickv.benchmarks.cluster.ChildJvm;
 import io.elastickv.samples.LocalCluster;
 import io.elastickv.samples.TemporaryDirectory;
 import java.io.File;

@@ -1,5 +1,6 @@
 package io.elastickv.benchmarks;
 
+import io.elastickv.benchmarks.cluster.ChildJvm;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
 import io.elastickv.benchmarks.measure.ClosedLoop;

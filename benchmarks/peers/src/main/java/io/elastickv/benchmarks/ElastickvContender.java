@@ -1,5 +1,6 @@
 package io.elastickv.benchmarks;
 
+import io.elastickv.benchmarks.cluster.BenchmarkCluster;
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.Elastickv;

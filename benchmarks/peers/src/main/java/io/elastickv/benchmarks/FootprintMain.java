@@ -1,5 +1,6 @@
 package io.elastickv.benchmarks;
 
+import io.elastickv.benchmarks.cluster.ChildJvm;
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.StorageEngine;

@@ -1,6 +1,6 @@
 package io.elastickv.benchmarks.elastic;
 
-import io.elastickv.benchmarks.Workspace;
+import io.elastickv.benchmarks.cluster.Workspace;
 import io.elastickv.benchmarks.measure.ProcessUsage;
 import io.elastickv.embedded.LoadSpreading;
 import io.elastickv.samples.Plot;

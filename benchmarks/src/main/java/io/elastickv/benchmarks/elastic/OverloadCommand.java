@@ -1,11 +1,11 @@
 package io.elastickv.benchmarks.elastic;
 
+import io.elastickv.benchmarks.measure.OptionLimits;
+import io.elastickv.benchmarks.cluster.Workspace;
+import io.elastickv.benchmarks.cluster.BenchmarkCluster;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
-import io.elastickv.benchmarks.BenchmarkCluster;
-import io.elastickv.benchmarks.BenchmarkMain;
-import io.elastickv.benchmarks.Workspace;
 import io.elastickv.benchmarks.measure.ClosedLoop;
 import io.elastickv.benchmarks.measure.MarkdownTable;
 import io.elastickv.embedded.StorageEngine;
@@ -69,10 +69,10 @@ public final class OverloadCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        BenchmarkMain.check(spec, "--quota", quota, 0, 10_000);
-        BenchmarkMain.check(spec, "--warmup", warmup, 1, 3600);
-        BenchmarkMain.check(spec, "--seconds", seconds, 1, 3600);
-        loads.forEach(load -> BenchmarkMain.check(spec, "--loads", load, 1, 1000));
+        OptionLimits.check(spec, "--quota", quota, 0, 10_000);
+        OptionLimits.check(spec, "--warmup", warmup, 1, 3600);
+        OptionLimits.check(spec, "--seconds", seconds, 1, 3600);
+        loads.forEach(load -> OptionLimits.check(spec, "--loads", load, 1, 1000));
         BenchmarkCluster.Settings settings = new BenchmarkCluster.Settings(8, StorageEngine.HEAP);
         try (TemporaryDirectory directory = workspace.create();
                 CpuQuota limit = new CpuQuota(quota, 20);

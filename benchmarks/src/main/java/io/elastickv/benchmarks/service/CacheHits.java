@@ -1,6 +1,6 @@
 package io.elastickv.benchmarks.service;
 
-import io.elastickv.benchmarks.SingleNode;
+import io.elastickv.benchmarks.cluster.SingleNode;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package io.elastickv.benchmarks.service;
 
+import io.elastickv.benchmarks.measure.OptionLimits;
+import io.elastickv.benchmarks.cluster.Workspace;
+import io.elastickv.benchmarks.cluster.SingleNode;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.elastickv.api.NearCacheOptions;
-import io.elastickv.benchmarks.BenchmarkMain;
-import io.elastickv.benchmarks.SingleNode;
-import io.elastickv.benchmarks.Workspace;
 import io.elastickv.benchmarks.measure.MarkdownTable;
 import io.elastickv.benchmarks.measure.Samples;
 import io.elastickv.embedded.StorageEngine;
@@ -53,10 +53,10 @@ public final class NearCacheCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
-        BenchmarkMain.check(spec, "--keys", keys, 1, 100_000);
-        BenchmarkMain.check(spec, "--rounds", rounds, 1, 1000);
-        BenchmarkMain.check(spec, "--millis", millis, 1, 60_000);
-        threads.forEach(count -> BenchmarkMain.check(spec, "--threads", count, 1, 1024));
+        OptionLimits.check(spec, "--keys", keys, 1, 100_000);
+        OptionLimits.check(spec, "--rounds", rounds, 1, 1000);
+        OptionLimits.check(spec, "--millis", millis, 1, 60_000);
+        threads.forEach(count -> OptionLimits.check(spec, "--threads", count, 1, 1024));
         // The limits are wide enough that no entry is evicted or read again during the run.
         NearCacheOptions options = NearCacheOptions.defaults()
                 .withMaxEntries(Math.max(10_000, 4 * keys))

@@ -1,8 +1,8 @@
 package io.elastickv.benchmarks.storage;
 
-import io.elastickv.benchmarks.BenchmarkMain;
-import io.elastickv.benchmarks.ChildJvm;
-import io.elastickv.benchmarks.Workspace;
+import io.elastickv.benchmarks.measure.OptionLimits;
+import io.elastickv.benchmarks.cluster.Workspace;
+import io.elastickv.benchmarks.cluster.ChildJvm;
 import io.elastickv.benchmarks.measure.MarkdownTable;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.samples.TemporaryDirectory;
@@ -68,9 +68,9 @@ public final class StorageCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        sizes.forEach(size -> BenchmarkMain.check(spec, "--sizes", size, MIN_ENTRIES, BenchmarkMain.MAX_KEYS));
-        BenchmarkMain.check(spec, "--rounds", rounds, 1, 1000);
-        BenchmarkMain.check(spec, "--sample-millis", sampleMillis, 1, 60_000);
+        sizes.forEach(size -> OptionLimits.check(spec, "--sizes", size, MIN_ENTRIES, OptionLimits.MAX_KEYS));
+        OptionLimits.check(spec, "--rounds", rounds, 1, 1000);
+        OptionLimits.check(spec, "--sample-millis", sampleMillis, 1, 60_000);
         Set<StorageRow> chosen = EnumSet.copyOf(rows);
         List<String> titles = new ArrayList<>(List.of("Measurement", "Unit"));
         List<List<Map<String, Double>>> figuresByEngine = new ArrayList<>();

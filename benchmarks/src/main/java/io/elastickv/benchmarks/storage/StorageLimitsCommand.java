@@ -1,7 +1,7 @@
 package io.elastickv.benchmarks.storage;
 
-import io.elastickv.benchmarks.BenchmarkMain;
-import io.elastickv.benchmarks.Workspace;
+import io.elastickv.benchmarks.measure.OptionLimits;
+import io.elastickv.benchmarks.cluster.Workspace;
 import io.elastickv.benchmarks.measure.MarkdownTable;
 import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;
@@ -45,8 +45,8 @@ public final class StorageLimitsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        BenchmarkMain.check(spec, "--percent", percent, 1, 1000);
-        BenchmarkMain.check(spec, "--settle", settleSeconds, 0, 3600);
+        OptionLimits.check(spec, "--percent", percent, 1, 1000);
+        OptionLimits.check(spec, "--settle", settleSeconds, 0, 3600);
         MarkdownTable table = new MarkdownTable(spec.commandLine().getOut(), 1, List.of("Measurement", "Result"));
         for (StorageLimitsRun.Scenario scenario : scenarios) {
             try (TemporaryDirectory directory = workspace.create()) {

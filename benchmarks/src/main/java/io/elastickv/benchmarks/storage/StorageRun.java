@@ -1,7 +1,9 @@
 package io.elastickv.benchmarks.storage;
 
-import static io.elastickv.benchmarks.SingleNode.TIMEOUT;
-import static io.elastickv.benchmarks.SingleNode.expect;
+import io.elastickv.benchmarks.cluster.SingleNode;
+import io.elastickv.benchmarks.cluster.ChildJvm;
+import static io.elastickv.benchmarks.cluster.SingleNode.TIMEOUT;
+import static io.elastickv.benchmarks.cluster.SingleNode.expect;
 import static io.elastickv.benchmarks.storage.SampledCosts.VALUE_BYTES;
 
 import io.elastickv.api.ClusterAdmin;
@@ -10,8 +12,6 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.SlotRange;
-import io.elastickv.benchmarks.ChildJvm;
-import io.elastickv.benchmarks.SingleNode;
 import io.elastickv.benchmarks.measure.CpuClock;
 import io.elastickv.benchmarks.measure.ProcessUsage;
 import io.elastickv.benchmarks.measure.Workload;

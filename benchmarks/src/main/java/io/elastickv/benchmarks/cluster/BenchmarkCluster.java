@@ -1,4 +1,4 @@
-package io.elastickv.benchmarks;
+package io.elastickv.benchmarks.cluster;
 
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
@@ -34,7 +34,7 @@ public final class BenchmarkCluster implements AutoCloseable {
             this(shards, storage, UnaryOperator.identity(), null);
         }
 
-        Settings with(UnaryOperator<Elastickv> changes) {
+        public Settings with(UnaryOperator<Elastickv> changes) {
             return new Settings(shards, storage, changes, build);
         }
 
@@ -75,17 +75,17 @@ public final class BenchmarkCluster implements AutoCloseable {
         return nodes.get((int) (number % NODES));
     }
 
-    List<AsyncKeyValueStore> stores() {
+    public List<AsyncKeyValueStore> stores() {
         return nodes.stream().map(ElastickvNode::asyncStore).toList();
     }
 
     /** Returns the total number of log syncs of all nodes. */
-    long logSyncs() {
+    public long logSyncs() {
         return nodes.stream().mapToLong(node -> node.metrics().logSyncs()).sum();
     }
 
     /** Returns, for each key, the index of the node that leads the key's shard, or 0 if the shard has no leader. */
-    int[] leaders(Bytes[] keys) {
+    public int[] leaders(Bytes[] keys) {
         node(0).awaitReady(WAIT_TIMEOUT);
         List<String> names = cluster.names();
         return Stream.of(keys)

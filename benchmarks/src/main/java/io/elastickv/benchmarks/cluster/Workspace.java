@@ -1,4 +1,4 @@
-package io.elastickv.benchmarks;
+package io.elastickv.benchmarks.cluster;
 
 import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.elastickv.benchmarks;
+package io.elastickv.benchmarks.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -89,7 +89,7 @@ public record ChildJvm(String name, Process process) implements AutoCloseable {
         return receive();
     }
 
-    void send(String request) {
+    public void send(String request) {
         try {
             process.outputWriter(UTF_8).append(request).append('\n').flush();
         } catch (IOException e) {
@@ -97,7 +97,7 @@ public record ChildJvm(String name, Process process) implements AutoCloseable {
         }
     }
 
-    String receive() {
+    public String receive() {
         try {
             BufferedReader output = process.inputReader(UTF_8);
             for (String line = output.readLine(); line != null; line = output.readLine()) {

@@ -1,4 +1,4 @@
-package io.elastickv.benchmarks;
+package io.elastickv.benchmarks.cluster;
 
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.Elastickv;
@@ -14,7 +14,7 @@ import java.nio.file.Path;
  * classes are shared with this build.
  */
 public final class OtherBuild extends URLClassLoader {
-    OtherBuild(Path jar) throws IOException {
+    public OtherBuild(Path jar) throws IOException {
         super(new URL[] {jar.toUri().toURL()}, getPlatformClassLoader());
     }
 
@@ -25,7 +25,7 @@ public final class OtherBuild extends URLClassLoader {
         return api || name.startsWith("org.slf4j.") ? Class.forName(name) : super.findClass(name);
     }
 
-    boolean hasLibrary() {
+    public boolean hasLibrary() {
         return findResource(Elastickv.class.getName().replace('.', '/') + ".class") != null;
     }
 

@@ -1,4 +1,4 @@
-package io.elastickv.benchmarks;
+package io.elastickv.benchmarks.cluster;
 
 import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;

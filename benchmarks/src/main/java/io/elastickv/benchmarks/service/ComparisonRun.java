@@ -1,5 +1,6 @@
-package io.elastickv.benchmarks;
+package io.elastickv.benchmarks.service;
 
+import io.elastickv.benchmarks.cluster.BenchmarkCluster;
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
