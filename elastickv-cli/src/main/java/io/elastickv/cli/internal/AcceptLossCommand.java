@@ -7,26 +7,19 @@ import picocli.CommandLine.Mixin;
 /** Lets a cluster of disposable nodes continue from its best remaining copy. */
 @Command(
         name = "accept-loss",
-        mixinStandardHelpOptions = true,
         description = "Lets a cluster of disposable nodes continue after the loss of a majority or of all instances."
                 + " The cluster continues from the surviving replicas, or from the newest backup. Acknowledged writes"
                 + " may be lost permanently. Pass the address of a running instance as --seeds.")
-final class AcceptLossCommand implements Callable<Integer> {
-
-    private final ToolSession session;
+final class AcceptLossCommand extends Subcommand {
 
     @Mixin
     private Waiting waiting = new Waiting();
 
-    AcceptLossCommand(ToolSession session) {
-        this.session = session;
-    }
-
     @Override
     public Integer call() {
-        // session.admin() would wait for a cluster, but after the loss of all instances there is none.
-        String loss = session.node().admin().acceptLoss(waiting.atMost());
-        session.output()
+        // session().admin() would wait for a cluster, but after the loss of all instances there is none.
+        String loss = session().node().admin().acceptLoss(waiting.atMost());
+        output()
                 .result(Json.of("loss", loss), loss, "accepted. The cluster continues within about half a minute");
         return ExitCode.OK;
     }

@@ -38,11 +38,8 @@ final class BackupCommands {
 
     @Command(
             name = "export",
-            mixinStandardHelpOptions = true,
             description = "Writes a consistent snapshot of the whole cluster to a new file on this machine.")
-    static final class Export implements Callable<Integer> {
-
-        private final ToolSession session;
+    static final class Export extends Subcommand {
 
         @Parameters(index = "0", paramLabel = "FILE")
         private Path file = Path.of("");
@@ -50,14 +47,10 @@ final class BackupCommands {
         @Mixin
         private Within within = new Within();
 
-        Export(ToolSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
-            BackupInfo info = session.backups().exportTo(file, within.duration, progress(session));
-            session.output()
+            BackupInfo info = session().backups().exportTo(file, within.duration, progress(session()));
+            output()
                     .result(
                             info,
                             "exported " + info.entries() + " entries of " + info.shards() + " shards, " + info.bytes()
@@ -68,11 +61,8 @@ final class BackupCommands {
 
     @Command(
             name = "import",
-            mixinStandardHelpOptions = true,
             description = "Verifies a backup and writes its keys to the cluster. Expired keys are skipped.")
-    static final class Import implements Callable<Integer> {
-
-        private final ToolSession session;
+    static final class Import extends Subcommand {
 
         @Parameters(index = "0", paramLabel = "FILE")
         private Path file = Path.of("");
@@ -85,19 +75,15 @@ final class BackupCommands {
         @Mixin
         private Within within = new Within();
 
-        Import(ToolSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
-            ImportResult result = session.backups()
+            ImportResult result = session().backups()
                     .importFrom(
                             file,
                             overExisting ? ImportMode.OVER_EXISTING : ImportMode.INTO_EMPTY,
                             within.duration,
-                            progress(session));
-            session.output()
+                            progress(session()));
+            output()
                     .result(
                             result,
                             "imported " + result.restored() + " entries as of "

@@ -41,38 +41,9 @@ public final class ClientCommands {
 
     /** Returns a command line that has {@code root} as its top-level command and all client commands as subcommands. */
     public static CommandLine commandLine(Object root, ToolSession session) {
-        CommandLine line = new CommandLine(root)
-                .addSubcommand(new Put(session))
-                .addSubcommand(new Get(session))
-                .addSubcommand(new Delete(session))
-                .addSubcommand(new Scan(session))
-                .addSubcommand(new Explain(session))
-                .addSubcommand(new StatusCommand(session))
-                .addSubcommand(new HeatCommand(session))
-                .addSubcommand(new HotCommand(session))
-                .addSubcommand(new InventoryCommands.Maps(session))
-                .addSubcommand(new InventoryCommands.Collections(session))
-                .addSubcommand(new InventoryCommands.Watches(session))
-                .addSubcommand(new InventoryCommands.Memory(session))
-                .addSubcommand(new LockCommands.Locks(session))
-                .addSubcommand(new LockCommands.ForceUnlock(session))
-                .addSubcommand(new ServeCommand(session))
-                .addSubcommand(new PlacementCommands.Plan(session))
-                .addSubcommand(new DrainCommand(session))
-                .addSubcommand(new PlacementCommands.Split(session))
-                .addSubcommand(new PlacementCommands.Merge(session))
-                .addSubcommand(new PlacementCommands.Move(session))
-                .addSubcommand(new PlacementCommands.Rebalance(session))
-                .addSubcommand(new PlacementCommands.Replication(session))
-                .addSubcommand(new BackupCommands.Export(session))
-                .addSubcommand(new BackupCommands.Import(session))
-                .addSubcommand(new CopyRedisCommand(session))
-                .addSubcommand(new ReplicaCommands.Add(session))
-                .addSubcommand(new ReplicaCommands.Remove(session))
-                .addSubcommand(new ReadyCommand(session))
-                .addSubcommand(new UpgradeCommand(session))
-                .addSubcommand(new LossCommand(session))
-                .addSubcommand(new AcceptLossCommand(session));
+        List<Subcommand> commands = List.of(new Put(), new Get(), new Delete(), new Scan(), new Explain(), new StatusCommand(), new HeatCommand(), new HotCommand(), new InventoryCommands.Maps(), new InventoryCommands.Collections(), new InventoryCommands.Watches(), new InventoryCommands.Memory(), new LockCommands.Locks(), new LockCommands.ForceUnlock(), new ServeCommand(), new PlacementCommands.Plan(), new DrainCommand(), new PlacementCommands.Split(), new PlacementCommands.Merge(), new PlacementCommands.Move(), new PlacementCommands.Rebalance(), new PlacementCommands.Replication(), new BackupCommands.Export(), new BackupCommands.Import(), new CopyRedisCommand(), new ReplicaCommands.Add(), new ReplicaCommands.Remove(), new ReadyCommand(), new UpgradeCommand(), new LossCommand(), new AcceptLossCommand());
+CommandLine line = new CommandLine(root);
+commands.forEach(command -> command.addTo(line, session));
         JsonOption json = new JsonOption();
         Output output = session.output();
         return CommandLines.prepare(line.addMixin("json", json))
@@ -123,10 +94,8 @@ public final class ClientCommands {
         return session.output().error(ExitCode.NOT_FOUND, "the key does not exist", List.of("not found"));
     }
 
-    @Command(name = "put", mixinStandardHelpOptions = true, description = "Writes a key and prints its new version.")
-    private static final class Put implements Callable<Integer> {
-
-        private final ToolSession session;
+    @Command(name = "put", description = "Writes a key and prints its new version.")
+    private static final class Put extends Subcommand {
 
         @Parameters(index = "0", paramLabel = "KEY")
         private String key = "";
@@ -144,19 +113,15 @@ public final class ClientCommands {
         @Option(names = "--ttl", paramLabel = "DURATION", description = "The key's time to live, such as 10s.")
         private @Nullable Duration ttl;
 
-        Put(ToolSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
             Duration expiry = ttl;
             PutOptions options = PutOptions.defaults();
             Bytes bytes = bytes();
-            long version = session.store()
+            long version = session().store()
                     .put(Bytes.utf8(key), bytes, expiry == null ? options : options.expireAfter(expiry))
                     .version();
-            session.output().result(Json.of("version", version), "version " + version);
+            output().result(Json.of("version", version), "version " + version);
             return ExitCode.OK;
         }
 
@@ -180,10 +145,8 @@ public final class ClientCommands {
         }
     }
 
-    @Command(name = "get", mixinStandardHelpOptions = true, description = "Prints the value of a key.")
-    private static final class Get implements Callable<Integer> {
-
-        private final ToolSession session;
+    @Command(name = "get", description = "Prints the value of a key.")
+    private static final class Get extends Subcommand {
 
         @Parameters(index = "0", paramLabel = "KEY")
         private String key = "";
@@ -200,17 +163,13 @@ public final class ClientCommands {
         @Option(names = "--no-newline", description = "Prints only the bytes of the value, without a line break.")
         private boolean noNewline;
 
-        Get(ToolSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
-            Optional<VersionedValue> found = session.store().get(Bytes.utf8(key), consistency);
+            Optional<VersionedValue> found = session().store().get(Bytes.utf8(key), consistency);
             if (found.isEmpty()) {
-                return notFound(session);
+                return notFound(session());
             }
-            Output output = session.output();
+            Output output = output();
             if (output.isJson()) {
                 output.json(found.get());
             } else {
@@ -222,35 +181,26 @@ public final class ClientCommands {
         }
     }
 
-    @Command(name = "delete", mixinStandardHelpOptions = true, description = "Deletes a key.")
-    private static final class Delete implements Callable<Integer> {
-
-        private final ToolSession session;
+    @Command(name = "delete", description = "Deletes a key.")
+    private static final class Delete extends Subcommand {
 
         @Parameters(index = "0", paramLabel = "KEY")
         private String key = "";
 
-        Delete(ToolSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
-            if (!session.store().delete(Bytes.utf8(key))) {
-                return notFound(session);
+            if (!session().store().delete(Bytes.utf8(key))) {
+                return notFound(session());
             }
-            session.output().result(Json.of("deleted", true), "deleted");
+            output().result(Json.of("deleted", true), "deleted");
             return ExitCode.OK;
         }
     }
 
     @Command(
             name = "scan",
-            mixinStandardHelpOptions = true,
             description = "Prints keys, one per line, in no particular order. Unprintable bytes are shown as \\xNN.")
-    private static final class Scan implements Callable<Integer> {
-
-        private final ToolSession session;
+    private static final class Scan extends Subcommand {
 
         @Option(
                 names = "--limit",
@@ -265,16 +215,12 @@ public final class ClientCommands {
                 description = "Prints only keys that start with TEXT. All keys are still scanned.")
         private String prefix = "";
 
-        Scan(ToolSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
             if (limit < 1) {
                 throw new IllegalArgumentException("--limit " + limit + ": must be positive");
             }
-            Output output = session.output();
+            Output output = output();
             if (output.isJson()) {
                 List<Bytes> keys = new ArrayList<>();
                 boolean more = scan(keys::add);
@@ -291,7 +237,7 @@ public final class ClientCommands {
             long printed = 0;
             ScanCursor cursor = ScanCursor.START;
             do {
-                ScanPage page = session.store().scan(cursor, PAGE);
+                ScanPage page = session().store().scan(cursor, PAGE);
                 for (Bytes key : page.keys()) {
                     if (!ClientArguments.startsWith(key, start)) {
                         continue;
@@ -310,25 +256,18 @@ public final class ClientCommands {
 
     @Command(
             name = "explain",
-            mixinStandardHelpOptions = true,
             description = "Prints the slot, shard, leader and replicas of a key.")
-    private static final class Explain implements Callable<Integer> {
-
-        private final ToolSession session;
+    private static final class Explain extends Subcommand {
 
         @Parameters(index = "0", paramLabel = "KEY")
         private String key = "";
 
-        Explain(ToolSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
-            ClusterView cluster = session.cluster();
+            ClusterView cluster = session().cluster();
             KeyLocation location = cluster.explain(Bytes.utf8(key));
             List<String> replicas = cluster.shardOfSlot(location.slot()).replicas();
-            session.output()
+            output()
                     .result(
                             Json.of("slot", location.slot())
                                     .and("shard", location.shard())

@@ -15,16 +15,13 @@ import picocli.CommandLine.Option;
 /** Copies the keys of a running Redis server. The command uses a Redis port, and does not join the cluster. */
 @Command(
         name = "copy-redis",
-        mixinStandardHelpOptions = true,
         sortOptions = false,
         description = "Copies the keys of a running Redis server to the cluster, through the Redis port of a node.")
-final class CopyRedisCommand implements Callable<Integer> {
+final class CopyRedisCommand extends Subcommand {
 
     private static final int MAX_THREADS = 256;
     private static final int SHOWN_EXISTING_KEYS = 10;
     private static final int SHOWN_NAME_BYTES = 200;
-
-    private final ToolSession session;
 
     @Option(
             names = "--from",
@@ -74,10 +71,6 @@ final class CopyRedisCommand implements Callable<Integer> {
             description = "The number of keys that are copied at the same time. Default: ${DEFAULT-VALUE}")
     private int threads = 16;
 
-    CopyRedisCommand(ToolSession session) {
-        this.session = session;
-    }
-
     @Override
     public Integer call() {
         if (threads < 1 || threads > MAX_THREADS) {
@@ -90,10 +83,10 @@ final class CopyRedisCommand implements Callable<Integer> {
                 pattern,
                 overExisting,
                 threads);
-        Output output = session.output();
+        Output output = output();
         CopyReport.Totals totals;
         try {
-            totals = new RedisCopy(options, new Printer(output, session.progress())).run();
+            totals = new RedisCopy(options, new Printer(output, session().progress())).run();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return output.error(ExitCode.NOT_APPLIED, "the copy was interrupted; repeat the command to continue");
@@ -114,7 +107,7 @@ final class CopyRedisCommand implements Callable<Integer> {
                 url,
                 System.getenv(passwordVariable),
                 certificates == null ? null : ConfiguredPaths.resolve(option + "-tls", certificates),
-                session.timeout());
+                session().timeout());
     }
 
     private static String describe(CopyReport.Key key) {

@@ -18,12 +18,9 @@ import picocli.CommandLine.Parameters;
 /** Drains a member, and reports how many replicas and leaderships the member still has. */
 @Command(
         name = "drain",
-        mixinStandardHelpOptions = true,
         description = "Moves all leaderships and then all replicas off a member, and waits until the member can"
                 + " be stopped.")
-final class DrainCommand implements Callable<Integer> {
-
-    private final ToolSession session;
+final class DrainCommand extends Subcommand {
 
     @Parameters(index = "0", paramLabel = "NODE")
     private String node = "";
@@ -36,20 +33,16 @@ final class DrainCommand implements Callable<Integer> {
     @Mixin
     private Waiting waiting = new Waiting();
 
-    DrainCommand(ToolSession session) {
-        this.session = session;
-    }
-
     @Override
     public Integer call() throws InterruptedException {
         if (cancel) {
-            session.admin().cancelDrain(node, waiting.atMost());
-            session.output().result(Json.of("node", node).and("drained", false), "node " + node + " stays");
+            session().admin().cancelDrain(node, waiting.atMost());
+            output().result(Json.of("node", node).and("drained", false), "node " + node + " stays");
             return ExitCode.OK;
         }
-        ClusterAdmin admin = session.admin();
-        ClusterView cluster = session.node().cluster();
-        ProgressLines progress = session.progress();
+        ClusterAdmin admin = session().admin();
+        ClusterView cluster = session().node().cluster();
+        ProgressLines progress = session().progress();
         report(cluster, progress);
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
         try {
@@ -61,7 +54,7 @@ final class DrainCommand implements Callable<Integer> {
             timer.shutdown();
             timer.awaitTermination(1, TimeUnit.MINUTES);
         }
-        session.output()
+        output()
                 .result(
                         Json.of("node", node).and("drained", true),
                         "node " + node + " has no replica any more and may be stopped");

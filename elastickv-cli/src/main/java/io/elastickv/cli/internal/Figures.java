@@ -64,7 +64,7 @@ public final class Figures {
 
     /** Formats an enum constant as lower-case words. For example, {@code NO_LEADER} becomes "no leader". */
     public static String word(Enum<?> value) {
-        return value.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+        return word(value.name());
     }
 
     /** Returns a table of placement operations, newest first. */
@@ -85,7 +85,7 @@ public final class Figures {
         return table;
     }
 
-    private static String word(String rule) {
+    static String word(String rule) {
         return rule.toLowerCase(Locale.ROOT).replace('_', ' ');
     }
 }

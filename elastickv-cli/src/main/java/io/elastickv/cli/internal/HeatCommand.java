@@ -20,10 +20,9 @@ import picocli.CommandLine.Option;
 /** Prints one row of a heat map each second, and reports placement operations as they start and finish. */
 @Command(
         name = "heat",
-        mixinStandardHelpOptions = true,
         description = "Prints a heat map of the load on the slots, one row per second. Slots run from left to "
                 + "right. Placement operations are reported between the rows.")
-final class HeatCommand implements Callable<Integer> {
+final class HeatCommand extends Subcommand {
 
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("HH:mm:ss");
     private static final int HEADING_EVERY = 20;
@@ -32,8 +31,6 @@ final class HeatCommand implements Callable<Integer> {
      * never gets that color, even if all other columns are idle.
      */
     private static final double LEAST_HOT = 100;
-
-    private final ToolSession session;
 
     @Option(
             names = "--for",
@@ -56,21 +53,17 @@ final class HeatCommand implements Callable<Integer> {
                     + "or NO_COLOR is set.")
     private boolean plain;
 
-    HeatCommand(ToolSession session) {
-        this.session = session;
-    }
-
     @Override
     public Integer call() throws InterruptedException {
         if (columns < 1 || columns > 512) {
             throw new IllegalArgumentException("--columns " + columns + ": must be within 1-512");
         }
-        ClusterView cluster = session.cluster();
+        ClusterView cluster = session().cluster();
         boolean colours = !plain && Help.Ansi.AUTO.enabled();
         HeatHistory history = new HeatHistory(columns);
         Set<String> reported = new HashSet<>();
         cluster.operations().forEach(operation -> reported.add(operation.id() + " " + operation.outcome()));
-        Output output = session.output();
+        Output output = output();
         String heading = "";
         long startNanos = System.nanoTime();
         long endNanos = startNanos + length.toNanos();
@@ -84,7 +77,7 @@ final class HeatCommand implements Callable<Integer> {
                 output.text(" ".repeat(9) + shardLine);
             }
             try {
-                HeatHistory.Row row = history.add(Instant.now(), cluster.slotLoads(session.timeout()));
+                HeatHistory.Row row = history.add(Instant.now(), cluster.slotLoads(session().timeout()));
                 double sum = 0;
                 for (double load : row.loads()) {
                     sum += load;
@@ -113,7 +106,7 @@ final class HeatCommand implements Callable<Integer> {
     private void reportOperations(ClusterView cluster, Set<String> reported) {
         for (OperationInfo operation : cluster.operations()) {
             if (reported.add(operation.id() + " " + operation.outcome())) {
-                session.output()
+                output()
                         .result(
                                 Json.of("operation", operation),
                                 "         " + (operation.isRunning() ? "begins " : "ended ") + operation.id() + ": "

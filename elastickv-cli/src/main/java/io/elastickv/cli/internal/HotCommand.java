@@ -10,18 +10,15 @@ import picocli.CommandLine.Option;
 /** Finds the shards that receive the most operations. */
 @Command(
         name = "hot",
-        mixinStandardHelpOptions = true,
         description = "Lists the shards with the most operations per second, hottest first. The rates are averages "
                 + "over about three seconds.")
-final class HotCommand implements Callable<Integer> {
+final class HotCommand extends Subcommand {
 
     /**
      * A shard with a lower rate than this value counts as idle, because the rate would be printed as 0. The reported
      * average of an idle shard keeps decaying, but never reaches exactly zero.
      */
     private static final double IDLE_OPS_PER_SECOND = 0.05;
-
-    private final ToolSession session;
 
     @Option(
             names = "--limit",
@@ -30,16 +27,12 @@ final class HotCommand implements Callable<Integer> {
             description = "The maximum number of shards to print. Default: ${DEFAULT-VALUE}")
     private int limit = 5;
 
-    HotCommand(ToolSession session) {
-        this.session = session;
-    }
-
     @Override
     public Integer call() {
         if (limit < 1) {
             throw new IllegalArgumentException("--limit " + limit + ": must be positive");
         }
-        List<ShardLoadInfo> all = session.cluster().loads(session.timeout()).shards();
+        List<ShardLoadInfo> all = session().cluster().loads(session().timeout()).shards();
         double total = all.stream().mapToDouble(ShardLoadInfo::opsPerSecond).sum();
         List<ShardLoadInfo> hottest = all.stream()
                 .filter(shard -> shard.opsPerSecond() >= IDLE_OPS_PER_SECOND)
@@ -59,7 +52,7 @@ final class HotCommand implements Callable<Integer> {
                     Figures.count(shard.writesPerSecond()),
                     StatusCommand.hotKeys(shard));
         }
-        session.output()
+        output()
                 .result(
                         Json.of("opsPerSecond", total).and("shards", hottest),
                         hottest.isEmpty() ? "all shards are idle" : table);

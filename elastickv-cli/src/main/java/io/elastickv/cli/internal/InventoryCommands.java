@@ -21,21 +21,14 @@ final class InventoryCommands {
 
     @Command(
             name = "maps",
-            mixinStandardHelpOptions = true,
             description =
                     "Lists the maps that have entries, including caches and sessions. SIZE counts one replica, and "
                             + "begins with ~ if it is an estimate.")
-    static final class Maps implements Callable<Integer> {
-
-        private final ToolSession session;
-
-        Maps(ToolSession session) {
-            this.session = session;
-        }
+    static final class Maps extends Subcommand {
 
         @Override
         public Integer call() {
-            List<MapInfo> maps = session.admin().maps(session.timeout());
+            List<MapInfo> maps = session().admin().maps(session().timeout());
             TextTable table = new TextTable("MAP", "ENTRIES", "SIZE");
             for (MapInfo map : maps) {
                 table.row(
@@ -43,19 +36,16 @@ final class InventoryCommands {
                         Long.toString(map.entries()),
                         (map.estimated() ? "~" : "") + Figures.bytes(map.bytes()));
             }
-            session.output().result(Json.of("maps", maps), maps.isEmpty() ? "no map has entries" : table);
+            output().result(Json.of("maps", maps), maps.isEmpty() ? "no map has entries" : table);
             return ExitCode.OK;
         }
     }
 
     @Command(
             name = "collections",
-            mixinStandardHelpOptions = true,
             description = "Lists the queues, sets, sorted sets and topics. SIZE counts the elements of a set, the "
                     + "subscribers of a topic, or the messages of a queue without its dead letters.")
-    static final class Collections implements Callable<Integer> {
-
-        private final ToolSession session;
+    static final class Collections extends Subcommand {
 
         @Option(
                 names = "--limit",
@@ -64,17 +54,13 @@ final class InventoryCommands {
                         "Lists at most N collections of each kind, in the order of their names. The default is 1000.")
         int limit = 1_000;
 
-        Collections(ToolSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
-            List<CollectionInfo> collections = session.admin().collections(limit, session.timeout());
+            List<CollectionInfo> collections = session().admin().collections(limit, session().timeout());
             TextTable table = new TextTable("KIND", "NAME", "SIZE", "READY", "DELAYED", "IN FLIGHT", "DEAD");
             for (CollectionInfo collection : collections) {
                 table.row(
-                        collection.kind().name().toLowerCase(Locale.ROOT).replace('_', ' '),
+                        Figures.word(collection.kind()),
                         collection.name(),
                         Long.toString(collection.size()),
                         messages(collection, DistributedQueue.Counts::ready),
@@ -82,7 +68,7 @@ final class InventoryCommands {
                         messages(collection, DistributedQueue.Counts::inFlight),
                         messages(collection, DistributedQueue.Counts::deadLetters));
             }
-            session.output()
+            output()
                     .result(
                             Json.of("collections", collections),
                             collections.isEmpty() ? "there are no queues, sets or topics" : table);
@@ -99,20 +85,13 @@ final class InventoryCommands {
 
     @Command(
             name = "watches",
-            mixinStandardHelpOptions = true,
             description = "Lists the watched keys, prefixes and maps, with the size of their history and their "
                     + "subscribers on each node.")
-    static final class Watches implements Callable<Integer> {
-
-        private final ToolSession session;
-
-        Watches(ToolSession session) {
-            this.session = session;
-        }
+    static final class Watches extends Subcommand {
 
         @Override
         public Integer call() {
-            List<WatchInfo> watches = session.admin().watches(session.timeout());
+            List<WatchInfo> watches = session().admin().watches(session().timeout());
             TextTable table = new TextTable("MAP", "KIND", "KEY", "PREVIOUS VALUES", "HISTORY", "SUBSCRIBERS");
             for (WatchInfo watch : watches) {
                 boolean all = watch.prefix() && watch.key().length() == 0;
@@ -128,29 +107,22 @@ final class InventoryCommands {
                         Figures.bytes(watch.historyBytes()),
                         subscribers.isEmpty() ? "none" : subscribers);
             }
-            session.output().result(Json.of("watches", watches), watches.isEmpty() ? "nothing is watched" : table);
+            output().result(Json.of("watches", watches), watches.isEmpty() ? "nothing is watched" : table);
             return ExitCode.OK;
         }
     }
 
     @Command(
             name = "memory",
-            mixinStandardHelpOptions = true,
             description = "Prints how much memory each node uses, and its limit. A full node refuses writes that "
                     + "add data.")
-    static final class Memory implements Callable<Integer> {
-
-        private final ToolSession session;
-
-        Memory(ToolSession session) {
-            this.session = session;
-        }
+    static final class Memory extends Subcommand {
 
         @Override
         public Integer call() {
-            List<MemoryInfo> nodes = session.admin().memory(session.timeout());
+            List<MemoryInfo> nodes = session().admin().memory(session().timeout());
             if (nodes.isEmpty()) {
-                return session.output()
+                return output()
                         .error(
                                 ExitCode.NOT_APPLIED,
                                 "no node reported its memory within --timeout;"
@@ -168,7 +140,7 @@ final class InventoryCommands {
                                 : "-",
                         node.full() ? "yes" : "no");
             }
-            session.output().result(Json.of("nodes", nodes), table);
+            output().result(Json.of("nodes", nodes), table);
             return ExitCode.OK;
         }
     }

@@ -15,23 +15,16 @@ final class LockCommands {
 
     @Command(
             name = "locks",
-            mixinStandardHelpOptions = true,
             description = "Lists the locks, semaphores and elections that are in use, with one row for each holder. "
                     + "HOLDER is the name of the holder's node, and TOKEN is its fencing token.")
-    static final class Locks implements Callable<Integer> {
-
-        private final ToolSession session;
+    static final class Locks extends Subcommand {
 
         @Option(names = "--prefix", paramLabel = "TEXT", description = "Lists only names that start with TEXT.")
         private String prefix = "";
 
-        Locks(ToolSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
-            List<LockInfo> locks = session.admin().locks(session.timeout()).stream()
+            List<LockInfo> locks = session().admin().locks(session().timeout()).stream()
                     .filter(lock -> lock.name().startsWith(prefix))
                     .toList();
             TextTable table = new TextTable("LOCK", "HOLDER", "PERMITS", "TOKEN", "WAITERS");
@@ -51,37 +44,30 @@ final class LockCommands {
                 }
             }
             String none = prefix.isEmpty() ? "no lock is in use" : "no lock in use matches --prefix " + prefix;
-            session.output().result(Json.of("locks", locks), locks.isEmpty() ? none : table);
+            output().result(Json.of("locks", locks), locks.isEmpty() ? none : table);
             return ExitCode.OK;
         }
     }
 
     @Command(
             name = "force-unlock",
-            mixinStandardHelpOptions = true,
             description = "Takes a lock, semaphore or leadership away from all its holders, and grants it to the next "
                     + "waiters. A former holder may still be working when the next holder starts.")
-    static final class ForceUnlock implements Callable<Integer> {
-
-        private final ToolSession session;
+    static final class ForceUnlock extends Subcommand {
 
         @Parameters(index = "0", paramLabel = "NAME")
         private String name = "";
 
-        ForceUnlock(ToolSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
-            int ended = session.admin().forceRelease(name, session.timeout());
+            int ended = session().admin().forceRelease(name, session().timeout());
             if (ended == 0) {
-                return session.output()
+                return output()
                         .error(
                                 ExitCode.NOT_FOUND,
                                 "lock " + name + " has no holder; run 'locks' to list the locks in use");
             }
-            session.output()
+            output()
                     .result(
                             Json.of("lock", name).and("endedGrants", ended),
                             "took lock " + name + " away from " + ended + (ended == 1 ? " holder" : " holders"));

@@ -17,13 +17,10 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
         name = "go-on-without",
-        mixinStandardHelpOptions = true,
         description = "Recovers shards that have lost a majority of their replicas. Reports which replicas "
                 + "remain and which data would be lost by continuing from them. Changes nothing unless "
                 + "--accept-loss is given.")
-final class LossCommand implements Callable<Integer> {
-
-    private final ToolSession session;
+final class LossCommand extends Subcommand {
 
     @Parameters(
             paramLabel = "NODE",
@@ -40,16 +37,12 @@ final class LossCommand implements Callable<Integer> {
     @Mixin
     private Waiting waiting = new Waiting();
 
-    LossCommand(ToolSession session) {
-        this.session = session;
-    }
-
     @Override
     public Integer call() {
         Set<String> lost = new TreeSet<>(lostNodes);
         List<LostMajority> groups = accept
-                ? session.admin().goOnWithout(lost, waiting.atMost())
-                : session.cluster().lostMajorities(lost, waiting.atMost());
+                ? session().admin().goOnWithout(lost, waiting.atMost())
+                : session().cluster().lostMajorities(lost, waiting.atMost());
         List<String> lines = new ArrayList<>();
         groups.forEach(group -> lines.add(group.loss()));
         if (groups.isEmpty()) {
@@ -59,7 +52,7 @@ final class LossCommand implements Callable<Integer> {
         } else {
             lines.add("nothing was changed; --accept-loss does it");
         }
-        session.output()
+        output()
                 .result(
                         Json.of("lostMajorities", groups).and("recovered", accept && !groups.isEmpty()),
                         lines.toArray());

@@ -18,21 +18,14 @@ public final class PlacementCommands {
 
     @Command(
             name = "plan",
-            mixinStandardHelpOptions = true,
             description = "Prints the placement operations that the cluster would start now and the operations that"
                     + " it would skip, each with its reason. Changes nothing.")
-    static final class Plan implements Callable<Integer> {
-
-        private final ToolSession session;
-
-        Plan(ToolSession session) {
-            this.session = session;
-        }
+    static final class Plan extends Subcommand {
 
         @Override
         public Integer call() {
-            PlanInfo plan = session.cluster().plan(session.timeout());
-            session.output().result(plan, lines(plan).toArray());
+            PlanInfo plan = session().cluster().plan(session().timeout());
+            output().result(plan, lines(plan).toArray());
             return ExitCode.OK;
         }
 
@@ -48,7 +41,7 @@ public final class PlacementCommands {
             }
             for (PlanInfo.NotDone skipped : plan.notDone()) {
                 String others = skipped.count() > 1 ? " and " + (skipped.count() - 1) + " more" : "";
-                String rule = skipped.rule().toLowerCase(Locale.ROOT).replace('_', ' ');
+                String rule = Figures.word(skipped.rule());
                 lines.add("leave " + skipped.subject() + others + " (" + rule + "): " + skipped.reason());
             }
             return lines;
@@ -57,11 +50,8 @@ public final class PlacementCommands {
 
     @Command(
             name = "split",
-            mixinStandardHelpOptions = true,
             description = "Splits a shard in place. A new shard takes over SLOT and all higher slots of SHARD.")
-    static final class Split implements Callable<Integer> {
-
-        private final ToolSession session;
+    static final class Split extends Subcommand {
 
         @Parameters(index = "0", paramLabel = "SHARD")
         private int shard;
@@ -72,14 +62,10 @@ public final class PlacementCommands {
         @Mixin
         private Waiting waiting = new Waiting();
 
-        Split(ToolSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
-            int child = session.admin().splitShard(shard, slot, waiting.atMost());
-            session.output()
+            int child = session().admin().splitShard(shard, slot, waiting.atMost());
+            output()
                     .result(
                             Json.of("shard", shard).and("newShard", child).and("firstSlot", slot),
                             "shard " + child + " has the slots of shard " + shard + " from " + slot + " on");
@@ -89,11 +75,8 @@ public final class PlacementCommands {
 
     @Command(
             name = "merge",
-            mixinStandardHelpOptions = true,
             description = "Merges a shard with the shard that owns the next higher slots.")
-    static final class Merge implements Callable<Integer> {
-
-        private final ToolSession session;
+    static final class Merge extends Subcommand {
 
         @Parameters(index = "0", paramLabel = "SHARD")
         private int shard;
@@ -101,14 +84,10 @@ public final class PlacementCommands {
         @Mixin
         private Waiting waiting = new Waiting();
 
-        Merge(ToolSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
-            session.admin().mergeShards(shard, waiting.atMost());
-            session.output()
+            session().admin().mergeShards(shard, waiting.atMost());
+            output()
                     .result(
                             Json.of("shard", shard),
                             "shard " + shard
@@ -120,11 +99,8 @@ public final class PlacementCommands {
 
     @Command(
             name = "move",
-            mixinStandardHelpOptions = true,
             description = "Moves a replica of a shard from one member to another.")
-    static final class Move implements Callable<Integer> {
-
-        private final ToolSession session;
+    static final class Move extends Subcommand {
 
         @Parameters(index = "0", paramLabel = "SHARD")
         private int shard;
@@ -138,14 +114,10 @@ public final class PlacementCommands {
         @Mixin
         private Waiting waiting = new Waiting();
 
-        Move(ToolSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
-            session.admin().moveReplica(shard, from, to, waiting.atMost());
-            session.output()
+            session().admin().moveReplica(shard, from, to, waiting.atMost());
+            output()
                     .result(
                             Json.of("shard", shard).and("from", from).and("to", to),
                             "shard " + shard + " has a replica on " + to + " in place of that on " + from);
@@ -168,24 +140,17 @@ public final class PlacementCommands {
 
     @Command(
             name = "rebalance",
-            mixinStandardHelpOptions = true,
             description = "Sets which placement operations the cluster starts automatically: all operations (on), "
                     + "only the operations that keep data safe (repairs), or none (off).")
-    static final class Rebalance implements Callable<Integer> {
-
-        private final ToolSession session;
+    static final class Rebalance extends Subcommand {
 
         @Parameters(index = "0", paramLabel = "on|repairs|off")
         private Rebalancing choice = Rebalancing.ON;
 
-        Rebalance(ToolSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
-            session.admin().setAutomation(choice.automation, session.timeout());
-            session.output()
+            session().admin().setAutomation(choice.automation, session().timeout());
+            output()
                     .result(Json.of("automation", choice.automation), "automation " + Figures.word(choice.automation));
             return ExitCode.OK;
         }
@@ -193,23 +158,16 @@ public final class PlacementCommands {
 
     @Command(
             name = "replication",
-            mixinStandardHelpOptions = true,
             description = "Sets the number of replicas of each shard. Replicas are added or removed in the background.")
-    static final class Replication implements Callable<Integer> {
-
-        private final ToolSession session;
+    static final class Replication extends Subcommand {
 
         @Parameters(index = "0", paramLabel = "N")
         private int replicas;
 
-        Replication(ToolSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
-            session.admin().setReplicationFactor(replicas, session.timeout());
-            session.output().result(Json.of("replicationFactor", replicas), "replication factor " + replicas);
+            session().admin().setReplicationFactor(replicas, session().timeout());
+            output().result(Json.of("replicationFactor", replicas), "replication factor " + replicas);
             return ExitCode.OK;
         }
     }

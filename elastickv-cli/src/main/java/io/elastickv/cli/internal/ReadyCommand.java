@@ -13,17 +13,14 @@ import picocli.CommandLine.Parameters;
 /** Waits until a node is ready or safe to stop, for scripts that perform a rolling restart. */
 @Command(
         name = "ready",
-        mixinStandardHelpOptions = true,
         description = "Waits until a member has caught up on all its replicas, so that a rolling restart can "
                 + "continue with the next member.")
-final class ReadyCommand implements Callable<Integer> {
+final class ReadyCommand extends Subcommand {
 
     /** The timeout of one readiness check, which is longer than a leader's heartbeat interval. */
     private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(1);
 
     private static final long PAUSE_MILLIS = 100;
-
-    private final ToolSession session;
 
     @Parameters(paramLabel = "NODE")
     private String node = "";
@@ -37,22 +34,18 @@ final class ReadyCommand implements Callable<Integer> {
     @Mixin
     private Waiting waiting = new Waiting();
 
-    ReadyCommand(ToolSession session) {
-        this.session = session;
-    }
-
     @Override
     public Integer call() throws InterruptedException {
         long deadlineNanos = System.nanoTime() + waiting.atMost().toNanos();
         while (true) {
-            Readiness readiness = session.cluster().readiness(node, CHECK_TIMEOUT);
+            Readiness readiness = session().cluster().readiness(node, CHECK_TIMEOUT);
             List<String> blockers = toStop ? readiness.needed() : readiness.missing();
             if (blockers.isEmpty()) {
-                session.output().result(readiness, toStop ? node + " may stop" : node + " is ready");
+                output().result(readiness, toStop ? node + " may stop" : node + " is ready");
                 return ExitCode.OK;
             }
             if (System.nanoTime() - deadlineNanos >= 0) {
-                return session.output().error(ExitCode.NOT_APPLIED, String.join("\n", blockers), blockers);
+                return output().error(ExitCode.NOT_APPLIED, String.join("\n", blockers), blockers);
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
         }

@@ -12,12 +12,9 @@ final class ReplicaCommands {
 
     @Command(
             name = "add-replica",
-            mixinStandardHelpOptions = true,
             description = "Adds a replica of a shard on a member, and waits until the replica has caught up and "
                     + "become a voter.")
-    static final class Add implements Callable<Integer> {
-
-        private final ToolSession session;
+    static final class Add extends Subcommand {
 
         @Parameters(index = "0", paramLabel = "SHARD")
         private int shard;
@@ -28,14 +25,10 @@ final class ReplicaCommands {
         @Mixin
         private Waiting waiting = new Waiting();
 
-        Add(ToolSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
-            session.admin().addReplica(shard, node, waiting.atMost());
-            session.output()
+            session().admin().addReplica(shard, node, waiting.atMost());
+            output()
                     .result(Json.of("shard", shard).and("added", node), "shard " + shard + " has a replica on " + node);
             return ExitCode.OK;
         }
@@ -43,11 +36,8 @@ final class ReplicaCommands {
 
     @Command(
             name = "remove-replica",
-            mixinStandardHelpOptions = true,
             description = "Removes a member's replica from a shard. The member deletes the replica's data.")
-    static final class Remove implements Callable<Integer> {
-
-        private final ToolSession session;
+    static final class Remove extends Subcommand {
 
         @Parameters(index = "0", paramLabel = "SHARD")
         private int shard;
@@ -58,14 +48,10 @@ final class ReplicaCommands {
         @Mixin
         private Waiting waiting = new Waiting();
 
-        Remove(ToolSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
-            session.admin().removeReplica(shard, node, waiting.atMost());
-            session.output()
+            session().admin().removeReplica(shard, node, waiting.atMost());
+            output()
                     .result(
                             Json.of("shard", shard).and("removed", node),
                             "shard " + shard + " has no replica on " + node);

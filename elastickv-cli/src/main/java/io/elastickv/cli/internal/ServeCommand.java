@@ -13,11 +13,8 @@ import picocli.CommandLine.Option;
 /** Serves the status page over HTTP. */
 @Command(
         name = "serve",
-        mixinStandardHelpOptions = true,
         description = "Serves the live, read-only status page over HTTP until the tool is stopped.")
-final class ServeCommand implements Callable<Integer> {
-
-    private final ToolSession session;
+final class ServeCommand extends Subcommand {
 
     @Option(
             names = "--port",
@@ -37,10 +34,6 @@ final class ServeCommand implements Callable<Integer> {
     @Option(names = "--for", paramLabel = "DURATION", description = "Stops serving after this time, such as 10m.")
     private @Nullable Duration length;
 
-    ServeCommand(ToolSession session) {
-        this.session = session;
-    }
-
     @Override
     public Integer call() {
         if (port < 0 || port > 65_535) {
@@ -50,9 +43,9 @@ final class ServeCommand implements Callable<Integer> {
         if (address.isUnresolved()) {
             throw new IllegalArgumentException("--bind " + bind + ": is not a known host name or an IP address");
         }
-        Output output = session.output();
+        Output output = output();
         // The command does not wait for leaders, because the page is most useful during an outage.
-        try (StatusServer server = StatusServer.start(session.node(), address)) {
+        try (StatusServer server = StatusServer.start(session().node(), address)) {
             if (!address.getAddress().isLoopbackAddress()) {
                 output.warning(
                         "the status page has no authentication, and --bind " + bind + " exposes it to other machines");

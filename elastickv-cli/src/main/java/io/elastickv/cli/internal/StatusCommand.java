@@ -23,12 +23,9 @@ import picocli.CommandLine.Option;
 /** Prints the nodes and shards with their loads, and the recent placement operations. */
 @Command(
         name = "status",
-        mixinStandardHelpOptions = true,
         description = "Prints the nodes, the shards and the recent placement operations. The LOAD column shows "
                 + "a node's load as a multiple of the mean load of all nodes.")
-final class StatusCommand implements Callable<Integer> {
-
-    private final ToolSession session;
+final class StatusCommand extends Subcommand {
 
     @Option(
             names = "--replicas",
@@ -44,16 +41,12 @@ final class StatusCommand implements Callable<Integer> {
                     + "Default: ${DEFAULT-VALUE}")
     private int operations = 10;
 
-    StatusCommand(ToolSession session) {
-        this.session = session;
-    }
-
     @Override
     public Integer call() {
-        ClusterView cluster = session.cluster();
+        ClusterView cluster = session().cluster();
         ClusterLoads loads = loads(cluster);
         List<OperationInfo> shown = shown(cluster.operations(), operations);
-        Output output = session.output();
+        Output output = output();
         if (output.isJson()) {
             Json status = Json.of("clusterId", cluster.clusterId())
                     .and("replicationFactor", cluster.replicationFactor())
@@ -87,9 +80,9 @@ final class StatusCommand implements Callable<Integer> {
 
     private @Nullable ClusterLoads loads(ClusterView cluster) {
         try {
-            return cluster.loads(session.timeout());
+            return cluster.loads(session().timeout());
         } catch (ElastickvException e) {
-            session.output().warning("the load figures are unavailable: " + CommandLines.firstLine(e));
+            output().warning("the load figures are unavailable: " + CommandLines.firstLine(e));
             return null;
         }
     }
@@ -194,9 +187,9 @@ final class StatusCommand implements Callable<Integer> {
     /** Returns the replicas as the shard's leader sees them, or an empty list if no leader answers. */
     private List<ReplicaInfo> replicasOf(ShardInfo shard, ClusterView cluster) {
         try {
-            return shard.leader().isPresent() ? cluster.replicas(shard.id(), session.timeout()) : List.of();
+            return shard.leader().isPresent() ? cluster.replicas(shard.id(), session().timeout()) : List.of();
         } catch (ElastickvException e) {
-            session.output().warning(CommandLines.firstLine(e));
+            output().warning(CommandLines.firstLine(e));
             return List.of();
         }
     }

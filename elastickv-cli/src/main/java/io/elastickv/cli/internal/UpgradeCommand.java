@@ -14,39 +14,32 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
         name = "upgrade",
-        mixinStandardHelpOptions = true,
         description = "Prints the versions of the cluster and its nodes. The action 'hold' keeps the cluster from"
                 + " switching to a newer cluster version, so that updated nodes can still be rolled back. The action"
                 + " 'resume' allows the switch again.")
-public final class UpgradeCommand implements Callable<Integer> {
+public final class UpgradeCommand extends Subcommand {
     public enum Action {
         STATUS,
         HOLD,
         RESUME
     }
 
-    private final ToolSession session;
-
     @Parameters(arity = "0..1", paramLabel = "status|hold|resume", defaultValue = "status")
     private Action action = Action.STATUS;
 
-    UpgradeCommand(ToolSession session) {
-        this.session = session;
-    }
-
     @Override
     public Integer call() {
-        ClusterAdmin admin = session.admin();
+        ClusterAdmin admin = session().admin();
         if (action == Action.HOLD) {
-            admin.holdUpgrade(session.timeout());
+            admin.holdUpgrade(session().timeout());
         } else if (action == Action.RESUME) {
-            admin.resumeUpgrade(session.timeout());
+            admin.resumeUpgrade(session().timeout());
         }
-        UpgradeStatus status = admin.upgradeStatus(session.timeout());
+        UpgradeStatus status = admin.upgradeStatus(session().timeout());
         List<String> lines = new ArrayList<>();
         lines.add("cluster version " + status.activeVersion() + (status.held() ? ", held" : ""));
         status.nodeVersions().forEach((node, version) -> lines.add(node + " is ready for " + version));
-        session.output().result(status, lines.toArray());
+        output().result(status, lines.toArray());
         return ExitCode.OK;
     }
 }
