@@ -172,6 +172,7 @@ final class CommandPipeline {
 
     /** Accepts a command. The caller must call {@link #drain()} after submitting the last available command. */
     void submit(byte[][] arguments) {
+assert connection.inLoop();
         PendingCall call = new PendingCall(this, arguments);
         boolean wasDraining = draining;
         draining = true;
@@ -196,6 +197,7 @@ final class CommandPipeline {
 
     /** Queues an error after the replies to the earlier commands, and closes the connection after sending the error. */
     void abort(@Nullable String error) {
+assert connection.inLoop();
         PendingCall call = new PendingCall(this, new byte[0][]);
         call.done = true;
         call.resp3 = client.resp3();
@@ -291,6 +293,7 @@ final class CommandPipeline {
      * replies that are next in order.
      */
     void drain() {
+assert connection.inLoop();
         draining = true;
         boolean more = true;
         while (more) {
@@ -376,6 +379,7 @@ final class CommandPipeline {
 
     /** Writes the replies of completed calls in order, for as long as the connection is writable. */
     void writeReplies() {
+assert connection.inLoop();
         boolean wrote = false;
         PendingCall first = calls.peek();
         while (first != null && first.done && connection.writable()) {
