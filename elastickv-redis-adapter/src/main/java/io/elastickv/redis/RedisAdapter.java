@@ -1,5 +1,22 @@
 package io.elastickv.redis;
 
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Limits;
+import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.collection.HeapLimits;
+import io.elastickv.embedded.internal.shared.ConfiguredPaths;
+import io.elastickv.embedded.internal.shared.Placeholders;
+import io.elastickv.redis.internal.acl.AclRules;
+import io.elastickv.redis.internal.acl.User;
+import io.elastickv.redis.internal.acl.Users;
+import io.elastickv.redis.internal.command.ScriptLimits;
+import io.elastickv.redis.internal.command.ServerMode;
+import io.elastickv.redis.internal.memory.ReplyMemory;
+import io.elastickv.redis.internal.resp.RequestParser;
+import io.elastickv.redis.internal.server.TlsSettings;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.internal.shared.EvictionPolicy;
 import io.elastickv.embedded.internal.shared.KeyEviction;
@@ -94,8 +111,44 @@ public final class RedisAdapter implements AutoCloseable {
     /** Configures and starts a {@link RedisAdapter}. A builder is not thread-safe. */
     public static final class Builder {
 
-        private final ElastickvNode node;
-        private final AdapterSettings settings = new AdapterSettings();
+        private static final int MAX_STRING_BYTES = Limits.MAX_VALUE_BYTES + 64 * 1024;
+    private static final long MIB = 1 << 20;
+
+    /** A running command needs up to 256 bytes for each argument that is not a key. */
+    private static final int MAX_ARGUMENTS = (int) Math.min(RequestParser.MAX_ARGUMENTS, HeapLimits.FREE_BYTES / 256);
+
+    /** Every heap allows one string of the maximum length. */
+    private static final long MAX_REQUEST_BYTES = Math.min(64 * MIB, Math.max(17 * MIB, HeapLimits.FREE_BYTES / 4));
+
+    private static final int MAX_CLIENTS = 10_000;
+    private static final int CONNECTION_BYTES = 8 * 1024;
+    private static final int TLS_CONNECTION_BYTES = 32 * 1024;
+    private static final Duration READ_PATIENCE = Duration.ofMinutes(5);
+
+    private final ElastickvNode node;
+private String host = "127.0.0.1";
+    private int port = 6379;
+    private ServerMode mode = ServerMode.HYBRID;
+    private @Nullable String advertisedHost;
+    private int advertisedPort;
+    private @Nullable Bytes password;
+    private final Map<String, User> users = new HashMap<>();
+    private @Nullable Path aclFile;
+    private @Nullable Supplier<SSLContext> tls;
+    private boolean requireClientCertificates;
+    private Duration tlsHandshakeTimeout = Duration.ofSeconds(10);
+    private Duration timeout = Duration.ofSeconds(5);
+    private @Nullable Duration scriptTimeLimit;
+    private long scriptMemoryLimit = ScriptLimits.defaultMemoryBytes();
+    private @Nullable Integer maxClients;
+    private int threads = Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors() / 2));
+    private int maxPipeline = 512;
+    private boolean orderAcrossKeys = true;
+    private @Nullable KeyspaceEvents keyspaceEvents;
+    private @Nullable EvictionPolicy evictionPolicy;
+    private long maxUnreadBytes = Math.min(
+            ReplyMemory.HEAP.maxBytes(), Math.max(32 * MIB, Runtime.getRuntime().maxMemory() / 16));
+    private InstantSource clock = InstantSource.system();
 
         private Builder(ElastickvNode node) {
             this.node = Objects.requireNonNull(node, "node");
@@ -110,7 +163,14 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code bindPort} is not from 0 to 65535, or {@code bindHost} is blank
          */
         public Builder bind(String bindHost, int bindPort) {
-            settings.bind(bindHost, bindPort);
+            if (Objects.requireNonNull(bindHost, "host").isBlank()) {
+            throw new IllegalArgumentException("host = \"" + bindHost + "\": must not be empty");
+        }
+        if (bindPort < 0 || bindPort > 65535) {
+            throw new IllegalArgumentException("port = " + bindPort + ": must be from 0 to 65535");
+        }
+        host = Placeholders.requireResolved("host", bindHost);
+        port = bindPort;
             return this;
         }
 
@@ -124,7 +184,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @return this builder
          */
         public Builder mode(Mode value) {
-            settings.mode(value);
+            mode = ServerMode.valueOf(Objects.requireNonNull(value, "mode").name());
             return this;
         }
 
@@ -137,7 +197,10 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code value} is blank
          */
         public Builder advertisedHost(String value) {
-            settings.advertisedHost(value);
+            if (Objects.requireNonNull(value, "advertisedHost").isBlank()) {
+            throw new IllegalArgumentException("advertisedHost = \"" + value + "\": must not be empty");
+        }
+        advertisedHost = Placeholders.requireResolved("advertisedHost", value);
             return this;
         }
 
@@ -150,7 +213,10 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code value} is not from 1 to 65535
          */
         public Builder advertisedPort(int value) {
-            settings.advertisedPort(value);
+            if (value < 1 || value > 65535) {
+            throw new IllegalArgumentException("advertisedPort = " + value + ": must be from 1 to 65535");
+        }
+        advertisedPort = value;
             return this;
         }
 
@@ -164,7 +230,10 @@ public final class RedisAdapter implements AutoCloseable {
          *     <code>${PASSWORD}</code>
          */
         public Builder password(String value) {
-            settings.password(value);
+            if (Objects.requireNonNull(value, "password").isEmpty()) {
+            throw new IllegalArgumentException("password = \"\": must not be empty");
+        }
+        password = Bytes.utf8(Placeholders.requireResolved("password", value));
             return this;
         }
 
@@ -183,7 +252,10 @@ public final class RedisAdapter implements AutoCloseable {
          *     gives the rule's position but never the rule's text.
          */
         public Builder user(String name, String rules) {
-            settings.user(name, rules);
+            User user = AclRules.parse(Objects.requireNonNull(name, "name"), Objects.requireNonNull(rules, "rules"));
+        if (users.putIfAbsent(name, user) != null) {
+            throw new IllegalArgumentException("user = " + name + ": defined twice");
+        }
             return this;
         }
 
@@ -196,7 +268,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @return this builder
          */
         public Builder aclFile(Path value) {
-            settings.aclFile(value);
+            aclFile = ConfiguredPaths.resolve("aclFile", Objects.requireNonNull(value, "aclFile"));
             return this;
         }
 
@@ -215,7 +287,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @return this builder
          */
         public Builder tls(Supplier<SSLContext> contexts) {
-            settings.tls(contexts);
+            tls = Objects.requireNonNull(contexts, "tls");
             return this;
         }
 
@@ -227,7 +299,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @return this builder
          */
         public Builder requireClientCertificates(boolean value) {
-            settings.requireClientCertificates(value);
+            requireClientCertificates = value;
             return this;
         }
 
@@ -239,7 +311,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code value} is less than 1 ms
          */
         public Builder tlsHandshakeTimeout(Duration value) {
-            settings.tlsHandshakeTimeout(value);
+            tlsHandshakeTimeout = atLeastAMillisecond("tlsHandshakeTimeout", value);
             return this;
         }
 
@@ -251,7 +323,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code value} is less than 1 ms
          */
         public Builder timeout(Duration value) {
-            settings.timeout(value);
+            timeout = atLeastAMillisecond("timeout", value);
             return this;
         }
 
@@ -266,7 +338,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if the limit is less than 1 ms
          */
         public Builder scriptTimeLimit(Duration value) {
-            settings.scriptTimeLimit(value);
+            scriptTimeLimit = atLeastAMillisecond("scriptTimeLimit", value);
             return this;
         }
 
@@ -280,7 +352,10 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if the limit is not positive
          */
         public Builder scriptMemoryLimit(long bytes) {
-            settings.scriptMemoryLimit(bytes);
+            if (bytes < 1) {
+            throw new IllegalArgumentException("scriptMemoryLimit = " + bytes + ": must be positive");
+        }
+        scriptMemoryLimit = bytes;
             return this;
         }
 
@@ -293,7 +368,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code value} is not positive
          */
         public Builder maxClients(int value) {
-            settings.maxClients(value);
+            maxClients = positive("maxClients", value);
             return this;
         }
 
@@ -306,7 +381,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code value} is not positive
          */
         public Builder threads(int value) {
-            settings.threads(value);
+            threads = positive("threads", value);
             return this;
         }
 
@@ -319,7 +394,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code value} is not positive
          */
         public Builder maxPipeline(int value) {
-            settings.maxPipeline(value);
+            maxPipeline = positive("maxPipeline", value);
             return this;
         }
 
@@ -334,7 +409,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @return this builder
          */
         public Builder orderAcrossKeys(boolean value) {
-            settings.orderAcrossKeys(value);
+            orderAcrossKeys = value;
             return this;
         }
 
@@ -361,7 +436,10 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code value} is not positive
          */
         public Builder maxUnreadBytes(long value) {
-            settings.maxUnreadBytes(value);
+            if (value < 1) {
+            throw new IllegalArgumentException("maxUnreadBytes = " + value + ": must be positive");
+        }
+        maxUnreadBytes = value;
             return this;
         }
 
@@ -372,7 +450,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @return this builder
          */
         public Builder clock(InstantSource value) {
-            settings.clock(value);
+            clock = Objects.requireNonNull(value, "clock");
             return this;
         }
 
@@ -390,7 +468,11 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if the value contains a letter that Redis does not define
          */
         public Builder notifyKeyspaceEvents(String value) {
-            settings.notifyKeyspaceEvents(value);
+            try {
+            keyspaceEvents = KeyspaceEvents.parse(Objects.requireNonNull(value, "notifyKeyspaceEvents"));
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("notifyKeyspaceEvents = " + value + ": " + e.getMessage(), e);
+        }
             return this;
         }
 
@@ -406,7 +488,11 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if the policy is unknown or not supported
          */
         public Builder maxmemoryPolicy(String value) {
-            settings.maxmemoryPolicy(value);
+            try {
+            evictionPolicy = EvictionPolicy.parse(Objects.requireNonNull(value, "maxmemoryPolicy"));
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("maxmemoryPolicy = " + value + ": " + e.getMessage(), e);
+        }
             return this;
         }
 
@@ -420,18 +506,79 @@ public final class RedisAdapter implements AutoCloseable {
          *     enabled
          */
         public RedisAdapter start() {
-            RedisServer.Config config = settings.toConfig();
-            EvictionPolicy policy = settings.evictionPolicy();
-            if (policy != null) {
+            RedisServer.Config config = toConfig();
+            if (evictionPolicy != null) {
                 // The policy must apply to the first client's writes, because only marked keys are evicted.
-                KeyEviction.of(node).configure(policy);
+                KeyEviction.of(node).configure(evictionPolicy);
             }
             RedisAdapter adapter = new RedisAdapter(new RedisServer(node, config));
-            KeyspaceEvents events = settings.keyspaceEvents();
+            KeyspaceEvents events = keyspaceEvents;
             if (events != null) {
                 MessageBus.find(node).ifPresent(bus -> bus.configureKeyspaceEvents(events));
             }
             return adapter;
         }
+    
+    /** Checks that the settings do not contradict each other, and returns the configuration of the server. */
+    private RedisServer.Config toConfig() {
+        if (requireClientCertificates && tls == null) {
+            throw new IllegalArgumentException("requireClientCertificates = true: needs tls");
+        }
+        if (password != null && users.containsKey(Users.DEFAULT)) {
+            throw new IllegalArgumentException(
+                    "password and user = default: both settings define the user 'default'; remove one"
+                            + " of them. To keep both a password and rules, put the password into the user's"
+                            + " rules");
+        }
+        return new RedisServer.Config(
+                host,
+                port,
+                mode,
+                advertisedHost,
+                advertisedPort,
+                password,
+                new Users(password == null ? null : UnsafeBytes.array(password), users.values(), aclFile),
+                tls == null ? null : new TlsSettings(tls, requireClientCertificates, tlsHandshakeTimeout),
+                timeout,
+                scriptLimits(),
+                maxClients != null ? maxClients : defaultMaxClients(),
+                threads,
+                maxPipeline,
+                orderAcrossKeys,
+                maxUnreadBytes,
+                Math.max(maxUnreadBytes, ReplyMemory.HEAP.maxBytes()),
+                READ_PATIENCE,
+                new RequestParser.Limits(MAX_STRING_BYTES, MAX_ARGUMENTS, MAX_REQUEST_BYTES),
+                clock);
     }
+
+    /** Returns the number of connections that fit into a quarter of the heap. */
+    private int defaultMaxClients() {
+        long each = tls == null ? CONNECTION_BYTES : TLS_CONNECTION_BYTES;
+        return (int) Math.min(MAX_CLIENTS, Runtime.getRuntime().maxMemory() / 4 / each);
+    }
+
+    private ScriptLimits scriptLimits() {
+        Duration time = scriptTimeLimit != null ? scriptTimeLimit : ScriptLimits.defaultTime(timeout);
+        if (time.compareTo(timeout) >= 0) {
+            throw new IllegalArgumentException(
+                    "scriptTimeLimit = " + time + ": must be less than timeout = " + timeout);
+        }
+        return new ScriptLimits(time, scriptMemoryLimit);
+    }
+
+    private static Duration atLeastAMillisecond(String name, Duration value) {
+        if (Objects.requireNonNull(value, name).compareTo(Duration.ofMillis(1)) < 0) {
+            throw new IllegalArgumentException(name + " = " + value + ": must be at least 1 ms");
+        }
+        return value;
+    }
+
+    private static int positive(String name, int value) {
+        if (value < 1) {
+            throw new IllegalArgumentException(name + " = " + value + ": must be positive");
+        }
+        return value;
+    }
+}
 }
