@@ -248,10 +248,7 @@ public final class BlockedClients {
      * removed an element.
      */
     private void failed(Waiter waiter, @Nullable WaitLine woken, Throwable failure) {
-        Throwable cause = failure;
-        while (cause instanceof CompletionException && cause.getCause() != null) {
-            cause = cause.getCause();
-        }
+        Throwable cause = ErrorReplies.cause(failure);
         if (woken != null) {
             pause(woken);
         }

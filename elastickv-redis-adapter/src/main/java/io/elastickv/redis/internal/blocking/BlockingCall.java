@@ -14,22 +14,13 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Presents a client's call of a command with the flag {@code blocking} as a {@link BlockingRequest}. */
-public final class BlockingCall implements BlockingRequest {
+public record BlockingCall(Call call, List<Bytes> keys, String demand) implements BlockingRequest {
 
-    private final Call call;
-    private final List<Bytes> keys;
-    private final String demand;
-
-    private BlockingCall(Call call, CommandSpec spec) {
-        this.call = call;
-        this.keys = List.of(spec.keysOf(call));
-        this.demand = demandOf(call, spec);
-    }
 
     /** Starts a call, which gets its reply when there is data or when its wait ends. */
     public static void start(Call call, CommandSpec spec, BlockedClients clients) {
         if (mayWait(call, spec)) {
-            clients.submit(new BlockingCall(call, spec));
+            clients.submit(new BlockingCall(call, List.of(spec.keysOf(call)), demandOf(call, spec)));
         } else {
             call.runAtLeader();
         }
@@ -73,15 +64,7 @@ public final class BlockingCall implements BlockingRequest {
         return call.client().id();
     }
 
-    @Override
-    public List<Bytes> keys() {
-        return keys;
-    }
 
-    @Override
-    public String demand() {
-        return demand;
-    }
 
     @Override
     public CompletableFuture<Reply> attempt(byte @Nullable [][] arguments, @Nullable Bytes wokenBy) {

@@ -85,11 +85,9 @@ public final class CommandDescriptions {
     private static Reply keySpec(KeySpec part) {
         List<Reply> items = new ArrayList<>();
         if (!part.notes().isEmpty()) {
-            items.add(Reply.bulk("notes"));
-            items.add(Reply.bulk(part.notes()));
+            add(items, "notes", Reply.bulk(part.notes()));
         }
-        items.add(Reply.bulk("flags"));
-        items.add(words(List.of(part.flags().split(" "))));
+        add(items, "flags", words(List.of(part.flags().split(" "))));
         items.add(Reply.bulk("begin_search"));
         items.add(
                 part.keyword().isEmpty()
@@ -133,7 +131,8 @@ public final class CommandDescriptions {
         return new Reply.Dictionary(items);
     }
 
-    private static void add(List<Reply> items, String name, Reply value) {
+    /** Appends one entry to the items of a dictionary. */
+static void add(List<Reply> items, String name, Reply value) {
         items.add(Reply.bulk(name));
         items.add(value);
     }

@@ -1,5 +1,7 @@
 package io.elastickv.redis.internal.command;
 
+import java.util.Locale;
+import io.elastickv.redis.internal.command.syntax.Help;
 import io.elastickv.api.Bytes;
 import io.elastickv.redis.internal.command.syntax.Arguments;
 import io.elastickv.redis.internal.command.syntax.CommandException;
@@ -265,6 +267,9 @@ public final class CommandSpec {
         subcommands.put(subName, sub);
         return sub;
     }
+
+/** Defines and returns the subcommand {@code HELP}, whose {@code lines} describe the other subcommands. */
+public CommandSpec help(String since, List<String> lines) { return sub("help", 2).flags("loading stale").since(since).doc("Lists the subcommands.", "").does(call -> call.reply(Help.reply(name.toUpperCase(Locale.ROOT), lines))); }
 
     public CommandSpec flags(String words) {
         flags = words.isEmpty() ? List.of() : List.of(words.split(" "));

@@ -172,14 +172,14 @@ final class Syntax {
     private Reply reply(Argument argument) {
         List<Reply> items = new ArrayList<>();
         String type = type(argument);
-        add(items, "name", Reply.bulk(argument.name.toLowerCase(Locale.ROOT)));
-        add(items, "type", Reply.bulk(type));
+        CommandDescriptions.add(items, "name", Reply.bulk(argument.name.toLowerCase(Locale.ROOT)));
+        CommandDescriptions.add(items, "type", Reply.bulk(type));
         if (type.equals("key")) {
-            add(items, "key_spec_index", Reply.integer(keyCount++));
+            CommandDescriptions.add(items, "key_spec_index", Reply.integer(keyCount++));
         }
         String token = argument.kind == Kind.TOKEN ? argument.name : argument.token;
         if (token != null) {
-            add(items, "token", Reply.bulk(token));
+            CommandDescriptions.add(items, "token", Reply.bulk(token));
         }
         List<Reply> flags = new ArrayList<>();
         if (argument.optional) {
@@ -189,10 +189,10 @@ final class Syntax {
             flags.add(Reply.simple("multiple"));
         }
         if (!flags.isEmpty()) {
-            add(items, "flags", new Reply.Group(flags));
+            CommandDescriptions.add(items, "flags", new Reply.Group(flags));
         }
         if (!argument.parts.isEmpty()) {
-            add(items, "arguments", replies(argument.parts));
+            CommandDescriptions.add(items, "arguments", replies(argument.parts));
         }
         return new Reply.Dictionary(items);
     }
@@ -220,8 +220,4 @@ final class Syntax {
         }
     }
 
-    private static void add(List<Reply> items, String name, Reply value) {
-        items.add(Reply.bulk(name));
-        items.add(value);
-    }
 }

@@ -192,10 +192,7 @@ public final class HashCommands {
             removed += hash.remove(field) ? 1 : 0;
         }
         if (removed > 0) {
-            in.event('h', "hdel", in.key(1));
-            if (hash.size() == 0) {
-                in.event('g', "del", in.key(1));
-            }
+            Pops.removed(in, 'h', "hdel", in.key(1), hash.size());
         }
         return Reply.integer(removed);
     }

@@ -55,14 +55,6 @@ final class SetAlgebra {
                 .runs(in -> store(in, name + "store", operation.apply(in, operands(in, 2, in.size()))));
     }
 
-    /** Parses an integer argument, and fails with {@code error} if the argument is invalid or below the minimum. */
-    static long atLeast(long minimum, Invocation in, int index, String error) {
-        long value = in.integer(index, error);
-        if (value < minimum) {
-            throw new CommandException(error);
-        }
-        return value;
-    }
 
     /** Returns the first operand and the distinct other operands. A repeated key would only repeat the work. */
     private static List<@Nullable SetValue> operands(Invocation in, int from, int to) {
@@ -167,7 +159,7 @@ final class SetAlgebra {
     }
 
     private static Reply countIntersection(Invocation in) {
-        long keys = atLeast(1, in, 1, "ERR numkeys should be greater than 0");
+        long keys = Pops.atLeast(in, 1, 1, "ERR numkeys should be greater than 0");
         if (keys > in.size() - 2) {
             throw new CommandException("ERR Number of keys can't be greater than number of args");
         }
@@ -177,7 +169,7 @@ final class SetAlgebra {
             if (!in.is(i, "limit") || i + 1 == in.size()) {
                 throw CommandException.syntax();
             }
-            limit = atLeast(0, in, i + 1, "ERR LIMIT can't be negative");
+            limit = Pops.atLeast(in, i + 1, 0, "ERR LIMIT can't be negative");
         }
         return Reply.integer(intersect(in, operands(in, 2, end), limit == 0 ? Long.MAX_VALUE : limit, member -> {}));
     }

@@ -134,7 +134,7 @@ public final class SetCommands {
             throw CommandException.syntax();
         }
         boolean single = in.size() == 2;
-        long count = single ? 1 : SetAlgebra.atLeast(0, in, 2, "ERR value is out of range, must be positive");
+        long count = Pops.count(in);
         SetValue set = find(in);
         if (set == null || count == 0) {
             return single ? Replies.NULL : new Reply.Group(List.of());

@@ -66,11 +66,7 @@ public final class PubSubCommands {
                 .since("7.0.0")
                 .key(1, 0, 1, "not_key")
                 .doc("Sends a message to a shard channel.", "shardchannel message");
-        CommandSpec pubsub = table.add("pubsub", -2)
-                .group("pubsub")
-                .since("2.8.0")
-                .complexity("Depends on subcommand.")
-                .doc("Describes the subscriptions of the whole cluster.", "");
+        CommandSpec pubsub = table.container("pubsub", "pubsub", "2.8.0", "Describes the subscriptions of the whole cluster.");
         sub(pubsub, "channels", -2, (bus, in) -> names(bus, in, Scope.CHANNEL))
                 .doc("Lists the channels that have subscribers.", "[pattern]");
         sub(pubsub, "numsub", -2, (bus, in) -> counts(bus, in, Scope.CHANNEL))
@@ -83,11 +79,7 @@ public final class PubSubCommands {
         sub(pubsub, "shardnumsub", -2, (bus, in) -> counts(bus, in, Scope.SHARD_CHANNEL))
                 .since("7.0.0")
                 .doc("Counts the subscribers of shard channels.", "[shardchannel [shardchannel ...]]");
-        pubsub.sub("help", 2)
-                .flags("loading stale")
-                .since("6.2.0")
-                .doc("Lists the subcommands.", "")
-                .does(call -> call.reply(Help.reply("PUBSUB", HELP)));
+pubsub.help("6.2.0", HELP);
     }
 
     /** Returns the node's message bus, which itself waits for the cluster version that it needs. */

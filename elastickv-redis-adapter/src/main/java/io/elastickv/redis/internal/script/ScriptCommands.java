@@ -42,11 +42,7 @@ public final class ScriptCommands {
     }
 
     private void add(CommandTable table, Server server) {
-        CommandSpec script = table.add("script", -2)
-                .group("scripting")
-                .since("2.6.0")
-                .complexity("Depends on subcommand.")
-                .doc("Manages Lua scripts.", "");
+        CommandSpec script = table.container("script", "scripting", "2.6.0", "Manages Lua scripts.");
         sub(script, "exists", -3, "noscript", "Reports which scripts exist.", "sha1 [sha1 ...]")
                 .tips("request_policy:all_shards response_policy:agg_logical_and")
                 .alone()
@@ -58,9 +54,7 @@ public final class ScriptCommands {
         sub(script, "kill", 2, "noscript allow_busy", "Fails: a script ends by itself at the time limit.", "")
                 .tips("request_policy:all_shards response_policy:one_succeeded")
                 .does(call -> call.reply(Reply.error("NOTBUSY No scripts in execution right now.")));
-        sub(script, "help", 2, "loading stale", "Lists the subcommands.", "")
-                .since("5.0.0")
-                .does(call -> call.reply(Help.reply("SCRIPT", HELP)));
+script.help("5.0.0", HELP).categories("scripting");
         table.refuse("ERR SCRIPT DEBUG is not supported: debug the script on a Redis server", "script|debug");
         ServiceLoader.load(ScriptEngine.class, ScriptEngine.class.getClassLoader())
                 .findFirst()

@@ -50,11 +50,7 @@ final class GroupCommands {
 
     static void define(Family stream) {
         CommandSpec xgroup = stream.table()
-                .add("xgroup", -2)
-                .group("stream")
-                .since("5.0.0")
-                .complexity("Depends on subcommand.")
-                .doc("Manages the consumer groups of a stream.", "");
+                .container("xgroup", "stream", "5.0.0", "Manages the consumer groups of a stream.");
         stream.describe(xgroup.sub("create", -5), "5.0.0", "write denyoom")
                 .key(2, 0, 1, "RW insert")
                 .doc("Creates a consumer group.", "key group id [MKSTREAM] [ENTRIESREAD entries-read]")
@@ -75,10 +71,7 @@ final class GroupCommands {
                 .key(2, 0, 1, "RW delete")
                 .doc("Deletes a consumer and its pending entries.", "key group consumer")
                 .runs(GroupCommands::deleteConsumer);
-        stream.describe(xgroup.sub("help", 2), "5.0.0", "loading stale")
-                .complexity("O(1)")
-                .doc("Lists the subcommands.", "")
-                .does(call -> call.reply(Help.reply("XGROUP", HELP)));
+xgroup.help("5.0.0", HELP).categories("stream");
     }
 
     /** Marks the consumer that an argument names as seen now, and creates the consumer if necessary. */

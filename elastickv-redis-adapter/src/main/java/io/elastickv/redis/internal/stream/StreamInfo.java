@@ -28,11 +28,7 @@ final class StreamInfo {
 
     static void define(Family stream) {
         CommandSpec xinfo = stream.table()
-                .add("xinfo", -2)
-                .group("stream")
-                .since("5.0.0")
-                .complexity("Depends on subcommand.")
-                .doc("Describes a stream, its groups or their consumers.", "");
+                .container("xinfo", "stream", "5.0.0", "Describes a stream, its groups or their consumers.");
         stream.describe(xinfo.sub("stream", -3), "5.0.0", "readonly")
                 .key(2, 0, 1, "RO access")
                 .doc("Describes a stream.", "key [FULL [COUNT count]]")
@@ -46,10 +42,7 @@ final class StreamInfo {
                 .tips("nondeterministic_output")
                 .doc("Lists the consumers of a group.", "key group")
                 .runs(StreamInfo::consumers);
-        stream.describe(xinfo.sub("help", 2), "5.0.0", "loading stale")
-                .complexity("O(1)")
-                .doc("Lists the subcommands.", "")
-                .does(call -> call.reply(Help.reply("XINFO", HELP)));
+xinfo.help("5.0.0", HELP).categories("stream");
     }
 
     private static Stream stream(Invocation in) {

@@ -35,8 +35,19 @@ import java.util.Optional;
  * <p>Some clients require every Redis master to have a replica, but a node that leads a shard is always reported as a
  * master. If all nodes lead shards, no node is left to report as a replica. For those clients, {@link #followers()}
  * provides extra entries, in which the same nodes appear as replicas under different IDs.
+ *
+ * @param self the local node
+ * @param nodes all nodes whose adapter address is known, including the local node
+ * @param followers one entry "A is a Redis replica of B" for each node A that follows a node B in at least one shard,
+ *     unless {@code nodes} already lists A as B's replica. Clients can safely read from these pretended replicas,
+ *     because any node can serve reads of any key.
+ * @param shards all shards, sorted by their first slot
+ * @param complete whether every slot has a leader
+ * @param assignedSlots the number of slots that are assigned to a shard
+ * @param servedSlots the number of slots whose shard has a leader
+ * @param epoch the highest Raft term of any shard
  */
-public final class Topology {
+public record Topology(Node self, List<Node> nodes, List<Node> followers, List<Shard> shards, boolean complete, int assignedSlots, int servedSlots, long epoch) {
 
     /**
      * A node that runs an adapter.
@@ -68,33 +79,8 @@ public final class Topology {
      */
     public record Shard(List<SlotRange> slots, Node master, List<Node> replicas) {}
 
-    private final Node self;
-    private final List<Node> nodes;
-    private final List<Node> followers;
-    private final List<Shard> shards;
-    private final boolean complete;
-    private final int assignedSlots;
-    private final int servedSlots;
-    private final long epoch;
+    
 
-    private Topology(
-            Node self,
-            List<Node> nodes,
-            List<Node> followers,
-            List<Shard> shards,
-            boolean complete,
-            int assignedSlots,
-            int servedSlots,
-            long epoch) {
-        this.self = self;
-        this.nodes = nodes;
-        this.followers = followers;
-        this.shards = shards;
-        this.complete = complete;
-        this.assignedSlots = assignedSlots;
-        this.servedSlots = servedSlots;
-        this.epoch = epoch;
-    }
 
     /**
      * Returns the topology that {@code cluster} currently reports.
@@ -239,10 +225,6 @@ public final class Topology {
         }
     }
 
-    /** Returns the local node. */
-    public Node self() {
-        return self;
-    }
 
     /** Returns the slots that the local node leads or, if the node is reported as a replica, that its master leads. */
     public List<SlotRange> listedSlots() {
@@ -253,46 +235,10 @@ public final class Topology {
                 .toList();
     }
 
-    /** Returns all nodes whose adapter address is known, including the local node. */
-    public List<Node> nodes() {
-        return nodes;
-    }
 
-    /**
-     * Returns additional node entries for clients that require every Redis master to have replicas. Each entry repeats
-     * an existing node under a different ID, and presents the node as a replica of a master. Clients can safely read
-     * from these pretended replicas, because any node can serve reads of any key.
-     *
-     * <p>This method derives its entries from the Raft roles. If node A follows node B in at least one shard, the
-     * result has one entry that says "A is a Redis replica of B". The exception is a node A that {@link #nodes()}
-     * already lists as B's replica, because a second entry would add nothing.
-     */
-    public List<Node> followers() {
-        return followers;
-    }
 
-    /** Returns all shards, sorted by their first slot. */
-    public List<Shard> shards() {
-        return shards;
-    }
 
-    /** Returns whether every slot has a leader. */
-    public boolean complete() {
-        return complete;
-    }
 
-    /** Returns the number of slots that are assigned to a shard. */
-    public int assignedSlots() {
-        return assignedSlots;
-    }
 
-    /** Returns the number of slots whose shard has a leader. */
-    public int servedSlots() {
-        return servedSlots;
-    }
 
-    /** Returns the highest Raft term of any shard. */
-    public long epoch() {
-        return epoch;
-    }
 }

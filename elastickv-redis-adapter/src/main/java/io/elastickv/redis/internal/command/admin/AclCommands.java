@@ -67,11 +67,7 @@ public final class AclCommands {
                 "acl|deluser",
                 "acl|save");
         table.refuse("ERR ACL LOG is not supported: see the node's log and INFO errorstats", "acl|log");
-        CommandSpec acl = table.add("acl", -2)
-                .group("server")
-                .since("6.0.0")
-                .complexity("Depends on subcommand.")
-                .doc("Inspects and reloads this adapter's users.", "");
+        CommandSpec acl = table.container("acl", "server", "6.0.0", "Inspects and reloads this adapter's users.");
         sub(acl, "whoami", 2, FLAGS, "Returns this connection's user.", "")
                 .does(call -> call.reply(
                         bulk(Objects.requireNonNull(call.client().user()).name())));
@@ -96,8 +92,7 @@ public final class AclCommands {
         sub(acl, "load", 2, ADMIN_FLAGS, "Reloads this node's ACL file.", "")
                 .alone()
                 .does(this::load);
-        sub(acl, "help", 2, "loading stale", "Lists the subcommands.", "")
-                .does(call -> call.reply(Help.reply("ACL", HELP)));
+acl.help("6.0.0", HELP);
     }
 
     private static CommandSpec sub(

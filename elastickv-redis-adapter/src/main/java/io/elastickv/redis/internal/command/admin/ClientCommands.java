@@ -30,11 +30,7 @@ public final class ClientCommands {
     }
 
     public void define(CommandTable table) {
-        CommandSpec client = table.add("client", -2)
-                .group("connection")
-                .since("2.4.0")
-                .complexity("Depends on subcommand.")
-                .doc("Shows and manages this adapter's connections.", "");
+        CommandSpec client = table.container("client", "connection", "2.4.0", "Shows and manages this adapter's connections.");
         sub(client, "id", 2, FLAGS, "5.0.0", "Returns this connection's ID.", "")
                 .does(call -> call.reply(Reply.integer(call.client().id())));
         sub(client, "info", 2, FLAGS, "6.2.0", "Describes this connection.", "")
@@ -104,8 +100,7 @@ public final class ClientCommands {
                     server.unpause();
                     call.reply(Replies.OK);
                 });
-        sub(client, "help", 2, "loading stale", "5.0.0", "Lists the subcommands.", "")
-                .does(call -> call.reply(Help.reply("CLIENT", HELP)));
+client.help("5.0.0", HELP).categories("connection");
     }
 
     /**

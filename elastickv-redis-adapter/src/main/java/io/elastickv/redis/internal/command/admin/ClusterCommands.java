@@ -101,10 +101,7 @@ public final class ClusterCommands {
                 .flags("admin stale")
                 .tips("nondeterministic_output")
                 .does(this::replicas);
-        sub(cluster, "help", 2, "Lists the subcommands.", "")
-                .since("5.0.0")
-                .flags("loading stale")
-                .does(call -> call.reply(Help.reply("CLUSTER", HELP)));
+cluster.help("5.0.0", HELP);
         if (server.mode() == ServerMode.STANDALONE) {
             cluster.subcommands().forEach(sub -> sub.does(ServerMode.NO_CLUSTER));
         }

@@ -77,8 +77,7 @@ public final class CommandCommands {
                         "Extracts the keys and their access flags from a command.",
                         "command [arg [arg ...]]")
                 .does(call -> keys(call, true));
-        sub(command, "help", 2, "5.0.0", "Lists the subcommands.", "")
-                .does(call -> call.reply(Help.reply("COMMAND", HELP)));
+command.help("5.0.0", HELP).categories("connection");
     }
 
     private static CommandSpec sub(

@@ -56,11 +56,7 @@ public final class ConfigCommands {
     }
 
     public void define(CommandTable table) {
-        CommandSpec config = table.add("config", -2)
-                .group("server")
-                .since("2.0.0")
-                .complexity("Depends on subcommand.")
-                .doc("Shows this adapter's settings as Redis parameters.", "");
+        CommandSpec config = table.container("config", "server", "2.0.0", "Shows this adapter's settings as Redis parameters.");
         sub(config, "get", -3, "2.0.0", "Returns the current values of parameters.", "parameter [parameter ...]")
                 .complexity("O(N) when N is the number of configuration parameters provided")
                 .alone()
@@ -84,9 +80,7 @@ public final class ConfigCommands {
                 });
         sub(config, "rewrite", 2, "2.8.0", "Always fails: there is no configuration file.", "")
                 .does(call -> call.reply(Reply.error("ERR The server is running without a config file")));
-        sub(config, "help", 2, "5.0.0", "Lists the subcommands.", "")
-                .flags("loading stale")
-                .does(call -> call.reply(Help.reply("CONFIG", HELP)));
+config.help("5.0.0", HELP);
     }
 
     private static CommandSpec sub(

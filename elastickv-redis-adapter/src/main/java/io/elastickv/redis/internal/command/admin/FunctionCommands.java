@@ -22,7 +22,7 @@ public final class FunctionCommands {
     public static void define(CommandTable table) {
         table.refuse(NONE, "fcall", "fcall_ro", "function|load", "function|restore", "function|dump");
         CommandSpec function =
-                container(table, "function", "7.0.0", "Manages functions, which this server does not support.");
+                table.container("function", "scripting", "7.0.0", "Manages functions, which this server does not support.");
         sub(
                         function,
                         "list",
@@ -38,15 +38,14 @@ public final class FunctionCommands {
                 .does(call -> call.reply(Reply.map("running_script", Replies.NULL, "engines", NO_FUNCTIONS)));
         sub(function, "flush", -2, "write noscript", "7.0.0", "Has no effect: there are no functions.", "[ASYNC|SYNC]")
                 .tips("request_policy:all_shards response_policy:all_succeeded")
-                .does(FunctionCommands::flushFunctions);
+                .does(FunctionCommands::flush);
         sub(function, "delete", 3, "write noscript", "7.0.0", "Fails: there are no libraries.", "library-name")
                 .tips("request_policy:all_shards response_policy:all_succeeded")
                 .does(call -> call.reply(Reply.error("ERR Library not found")));
         sub(function, "kill", 2, "noscript allow_busy", "7.0.0", "Fails: no function is running.", "")
                 .tips("request_policy:all_shards response_policy:one_succeeded")
                 .does(FunctionCommands::kill);
-        sub(function, "help", 2, "loading stale", "7.0.0", "Lists the subcommands.", "")
-                .does(call -> call.reply(Help.reply("FUNCTION", FUNCTION_HELP)));
+function.help("7.0.0", FUNCTION_HELP).categories("scripting");
     }
 
     private static final Reply NO_FUNCTIONS = Reply.map("LUA", Reply.map("libraries_count", 0, "functions_count", 0));
@@ -63,13 +62,6 @@ public final class FunctionCommands {
             "STATS",
             "    Return the number of functions: 0.");
 
-    private static CommandSpec container(CommandTable table, String name, String since, String summary) {
-        return table.add(name, -2)
-                .group("scripting")
-                .since(since)
-                .complexity("Depends on subcommand.")
-                .doc(summary, "");
-    }
 
     private static CommandSpec sub(
             CommandSpec container, String name, int arity, String flags, String since, String summary, String syntax) {
@@ -81,19 +73,13 @@ public final class FunctionCommands {
                 .doc(summary, syntax);
     }
 
-    private static void flush(Call call, String error) {
-        if (call.size() > 3 || (call.size() == 3 && !call.is(2, "sync") && !call.is(2, "async"))) {
-            throw new CommandException(error);
-        }
-        call.reply(Replies.OK);
-    }
 
-    private static void flushFunctions(Call call) {
+    private static void flush(Call call) {
         if (call.size() > 3) {
             throw new CommandException("ERR unknown subcommand or wrong number of arguments for '"
                     + CommandTable.quoted(call.raw(1), Integer.MAX_VALUE) + "'. Try FUNCTION HELP.");
         }
-        flush(call, "ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
+        if (call.size() == 3 && !call.is(2, "sync") && !call.is(2, "async")) { throw new CommandException("ERR FUNCTION FLUSH only supports SYNC|ASYNC option"); } call.reply(Replies.OK);
     }
 
     private static void kill(Call call) {

@@ -102,11 +102,7 @@ final class ServerInfo {
                 heading(text, "Errorstats");
                 server.statistics()
                         .errors()
-                        .forEach((code, count) -> text.append("errorstat_")
-                                .append(code)
-                                .append(":count=")
-                                .append(count)
-                                .append("\r\n"));
+                        .forEach((code, count) -> field(text, "errorstat_" + code, "count=" + count));
             }
             case "keyspace" -> {
                 heading(text, "Keyspace");
@@ -138,11 +134,7 @@ final class ServerInfo {
     private static void command(StringBuilder text, CommandSpec spec) {
         String figures = spec.statistics().describe();
         if (!figures.isEmpty()) {
-            text.append("cmdstat_")
-                    .append(spec.fullName())
-                    .append(':')
-                    .append(figures)
-                    .append("\r\n");
+            field(text, "cmdstat_" + spec.fullName(), figures);
         }
     }
 

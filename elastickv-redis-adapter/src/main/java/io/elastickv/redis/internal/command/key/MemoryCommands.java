@@ -32,11 +32,7 @@ public final class MemoryCommands {
                 "memory|malloc-stats",
                 "memory|purge",
                 "memory|stats");
-        CommandSpec memory = table.add("memory", -2)
-                .group("server")
-                .since("4.0.0")
-                .complexity("Depends on subcommand.")
-                .doc("Reports the size of keys.", "");
+        CommandSpec memory = table.container("memory", "server", "4.0.0", "Reports the size of keys.");
         memory.sub("usage", -3)
                 .flags("readonly")
                 .categories("read")
@@ -45,11 +41,7 @@ public final class MemoryCommands {
                 .complexity("O(N) where N is the number of samples.")
                 .doc("Estimates the stored bytes of a key and its value.", "key [SAMPLES count]")
                 .runs(MemoryCommands::usage);
-        memory.sub("help", 2)
-                .flags("loading stale")
-                .since("4.0.0")
-                .doc("Lists the subcommands.", "")
-                .does(call -> call.reply(Help.reply("MEMORY", HELP)));
+memory.help("4.0.0", HELP);
     }
 
     private static Reply usage(Invocation in) {

@@ -25,10 +25,7 @@ public final class ObjectCommands {
     private static final long SHARED_REFERENCES = Integer.MAX_VALUE;
 
     public void define(CommandTable table) {
-        CommandSpec object = table.add("object", -2)
-                .since("2.2.3")
-                .complexity("Depends on subcommand.")
-                .doc("Reports how Redis would store a value.", "");
+        CommandSpec object = table.container("object", "generic", "2.2.3", "Reports how Redis would store a value.");
         sub(object, "encoding", "2.2.3", "Reports how Redis would encode the value.")
                 .runs(in -> ifPresent(in, (key, type) -> Reply.bulk(encoding(in, key, type))));
         sub(object, "refcount", "2.2.3", "Returns the reference count that the value would have in Redis.")
@@ -48,12 +45,7 @@ public final class ObjectCommands {
                                         + " Please note that when switching between policies at runtime"
                                         + " LRU and LFU data will"
                                         + " take some time to adjust.")));
-        object.sub("help", 2)
-                .flags("loading stale")
-                .categories("keyspace")
-                .since("6.2.0")
-                .doc("Lists the subcommands.", "")
-                .does(call -> call.reply(Help.reply("OBJECT", HELP)));
+object.help("6.2.0", HELP).categories("keyspace");
     }
 
     private static final List<String> HELP = List.of(
