@@ -1,15 +1,15 @@
 package io.elastickv.benchmarks;
 
-import io.elastickv.benchmarks.measure.OptionLimits;
-import io.elastickv.benchmarks.service.ComparisonRun;
-import io.elastickv.benchmarks.cluster.Workspace;
-import io.elastickv.benchmarks.cluster.OtherBuild;
 import io.elastickv.benchmarks.cluster.BenchmarkCluster;
+import io.elastickv.benchmarks.cluster.OtherBuild;
+import io.elastickv.benchmarks.cluster.Workspace;
 import io.elastickv.benchmarks.elastic.ElasticCommand;
 import io.elastickv.benchmarks.elastic.HotShardRun;
 import io.elastickv.benchmarks.elastic.OverloadCommand;
+import io.elastickv.benchmarks.measure.OptionLimits;
 import io.elastickv.benchmarks.measure.ProcessUsage;
 import io.elastickv.benchmarks.measure.Turns;
+import io.elastickv.benchmarks.service.ComparisonRun;
 import io.elastickv.benchmarks.service.ContentionRun;
 import io.elastickv.benchmarks.service.MapRun;
 import io.elastickv.benchmarks.service.NearCacheCommand;
@@ -247,6 +247,4 @@ public final class BenchmarkMain implements Callable<Integer> {
         return new ThroughputRun(ops, outstanding, via, Duration.ofSeconds(warmupSeconds), window, keys, valueBytes)
                 .run(settings, directory);
     }
-
-
 }

@@ -1,9 +1,9 @@
 package io.elastickv.benchmarks;
 
-import io.elastickv.benchmarks.measure.OptionLimits;
-import io.elastickv.benchmarks.cluster.Workspace;
-import io.elastickv.benchmarks.cluster.SingleNode;
 import io.elastickv.benchmarks.cluster.BenchmarkCluster;
+import io.elastickv.benchmarks.cluster.SingleNode;
+import io.elastickv.benchmarks.cluster.Workspace;
+import io.elastickv.benchmarks.measure.OptionLimits;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.redis.RedisAdapter;
 import io.elastickv.samples.LocalCluster;

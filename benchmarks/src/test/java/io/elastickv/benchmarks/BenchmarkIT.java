@@ -1,12 +1,12 @@
 package io.elastickv.benchmarks;
 
-import io.elastickv.benchmarks.service.ComparisonRun;
-import io.elastickv.benchmarks.cluster.OtherBuild;
-import io.elastickv.benchmarks.cluster.BenchmarkCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import io.elastickv.benchmarks.cluster.BenchmarkCluster;
+import io.elastickv.benchmarks.cluster.OtherBuild;
 import io.elastickv.benchmarks.measure.Turns;
+import io.elastickv.benchmarks.service.ComparisonRun;
 import io.elastickv.benchmarks.service.ContentionRun;
 import io.elastickv.benchmarks.storage.StorageRow;
 import io.elastickv.embedded.StorageEngine;

@@ -1,10 +1,15 @@
 package io.elastickv.redis;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Limits;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.collection.HeapLimits;
 import io.elastickv.embedded.internal.shared.ConfiguredPaths;
+import io.elastickv.embedded.internal.shared.EvictionPolicy;
+import io.elastickv.embedded.internal.shared.KeyEviction;
+import io.elastickv.embedded.internal.shared.KeyspaceEvents;
+import io.elastickv.embedded.internal.shared.MessageBus;
 import io.elastickv.embedded.internal.shared.Placeholders;
 import io.elastickv.redis.internal.acl.AclRules;
 import io.elastickv.redis.internal.acl.User;
@@ -13,23 +18,18 @@ import io.elastickv.redis.internal.command.ScriptLimits;
 import io.elastickv.redis.internal.command.ServerMode;
 import io.elastickv.redis.internal.memory.ReplyMemory;
 import io.elastickv.redis.internal.resp.RequestParser;
-import io.elastickv.redis.internal.server.TlsSettings;
-import java.util.HashMap;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import io.elastickv.api.ElastickvNode;
-import io.elastickv.embedded.internal.shared.EvictionPolicy;
-import io.elastickv.embedded.internal.shared.KeyEviction;
-import io.elastickv.embedded.internal.shared.KeyspaceEvents;
-import io.elastickv.embedded.internal.shared.MessageBus;
 import io.elastickv.redis.internal.server.RedisServer;
+import io.elastickv.redis.internal.server.TlsSettings;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves a node's store to Redis clients over RESP2 and RESP3. The {@link Mode} decides whether clients see one Redis
@@ -112,43 +112,45 @@ public final class RedisAdapter implements AutoCloseable {
     public static final class Builder {
 
         private static final int MAX_STRING_BYTES = Limits.MAX_VALUE_BYTES + 64 * 1024;
-    private static final long MIB = 1 << 20;
+        private static final long MIB = 1 << 20;
 
-    /** A running command needs up to 256 bytes for each argument that is not a key. */
-    private static final int MAX_ARGUMENTS = (int) Math.min(RequestParser.MAX_ARGUMENTS, HeapLimits.FREE_BYTES / 256);
+        /** A running command needs up to 256 bytes for each argument that is not a key. */
+        private static final int MAX_ARGUMENTS =
+                (int) Math.min(RequestParser.MAX_ARGUMENTS, HeapLimits.FREE_BYTES / 256);
 
-    /** Every heap allows one string of the maximum length. */
-    private static final long MAX_REQUEST_BYTES = Math.min(64 * MIB, Math.max(17 * MIB, HeapLimits.FREE_BYTES / 4));
+        /** Every heap allows one string of the maximum length. */
+        private static final long MAX_REQUEST_BYTES = Math.min(64 * MIB, Math.max(17 * MIB, HeapLimits.FREE_BYTES / 4));
 
-    private static final int MAX_CLIENTS = 10_000;
-    private static final int CONNECTION_BYTES = 8 * 1024;
-    private static final int TLS_CONNECTION_BYTES = 32 * 1024;
-    private static final Duration READ_PATIENCE = Duration.ofMinutes(5);
+        private static final int MAX_CLIENTS = 10_000;
+        private static final int CONNECTION_BYTES = 8 * 1024;
+        private static final int TLS_CONNECTION_BYTES = 32 * 1024;
+        private static final Duration READ_PATIENCE = Duration.ofMinutes(5);
 
-    private final ElastickvNode node;
-private String host = "127.0.0.1";
-    private int port = 6379;
-    private ServerMode mode = ServerMode.HYBRID;
-    private @Nullable String advertisedHost;
-    private int advertisedPort;
-    private @Nullable Bytes password;
-    private final Map<String, User> users = new HashMap<>();
-    private @Nullable Path aclFile;
-    private @Nullable Supplier<SSLContext> tls;
-    private boolean requireClientCertificates;
-    private Duration tlsHandshakeTimeout = Duration.ofSeconds(10);
-    private Duration timeout = Duration.ofSeconds(5);
-    private @Nullable Duration scriptTimeLimit;
-    private long scriptMemoryLimit = ScriptLimits.defaultMemoryBytes();
-    private @Nullable Integer maxClients;
-    private int threads = Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors() / 2));
-    private int maxPipeline = 512;
-    private boolean orderAcrossKeys = true;
-    private @Nullable KeyspaceEvents keyspaceEvents;
-    private @Nullable EvictionPolicy evictionPolicy;
-    private long maxUnreadBytes = Math.min(
-            ReplyMemory.HEAP.maxBytes(), Math.max(32 * MIB, Runtime.getRuntime().maxMemory() / 16));
-    private InstantSource clock = InstantSource.system();
+        private final ElastickvNode node;
+        private String host = "127.0.0.1";
+        private int port = 6379;
+        private ServerMode mode = ServerMode.HYBRID;
+        private @Nullable String advertisedHost;
+        private int advertisedPort;
+        private @Nullable Bytes password;
+        private final Map<String, User> users = new HashMap<>();
+        private @Nullable Path aclFile;
+        private @Nullable Supplier<SSLContext> tls;
+        private boolean requireClientCertificates;
+        private Duration tlsHandshakeTimeout = Duration.ofSeconds(10);
+        private Duration timeout = Duration.ofSeconds(5);
+        private @Nullable Duration scriptTimeLimit;
+        private long scriptMemoryLimit = ScriptLimits.defaultMemoryBytes();
+        private @Nullable Integer maxClients;
+        private int threads = Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors() / 2));
+        private int maxPipeline = 512;
+        private boolean orderAcrossKeys = true;
+        private @Nullable KeyspaceEvents keyspaceEvents;
+        private @Nullable EvictionPolicy evictionPolicy;
+        private long maxUnreadBytes = Math.min(
+                ReplyMemory.HEAP.maxBytes(),
+                Math.max(32 * MIB, Runtime.getRuntime().maxMemory() / 16));
+        private InstantSource clock = InstantSource.system();
 
         private Builder(ElastickvNode node) {
             this.node = Objects.requireNonNull(node, "node");
@@ -164,13 +166,13 @@ private String host = "127.0.0.1";
          */
         public Builder bind(String bindHost, int bindPort) {
             if (Objects.requireNonNull(bindHost, "host").isBlank()) {
-            throw new IllegalArgumentException("host = \"" + bindHost + "\": must not be empty");
-        }
-        if (bindPort < 0 || bindPort > 65535) {
-            throw new IllegalArgumentException("port = " + bindPort + ": must be from 0 to 65535");
-        }
-        host = Placeholders.requireResolved("host", bindHost);
-        port = bindPort;
+                throw new IllegalArgumentException("host = \"" + bindHost + "\": must not be empty");
+            }
+            if (bindPort < 0 || bindPort > 65535) {
+                throw new IllegalArgumentException("port = " + bindPort + ": must be from 0 to 65535");
+            }
+            host = Placeholders.requireResolved("host", bindHost);
+            port = bindPort;
             return this;
         }
 
@@ -198,9 +200,9 @@ private String host = "127.0.0.1";
          */
         public Builder advertisedHost(String value) {
             if (Objects.requireNonNull(value, "advertisedHost").isBlank()) {
-            throw new IllegalArgumentException("advertisedHost = \"" + value + "\": must not be empty");
-        }
-        advertisedHost = Placeholders.requireResolved("advertisedHost", value);
+                throw new IllegalArgumentException("advertisedHost = \"" + value + "\": must not be empty");
+            }
+            advertisedHost = Placeholders.requireResolved("advertisedHost", value);
             return this;
         }
 
@@ -214,9 +216,9 @@ private String host = "127.0.0.1";
          */
         public Builder advertisedPort(int value) {
             if (value < 1 || value > 65535) {
-            throw new IllegalArgumentException("advertisedPort = " + value + ": must be from 1 to 65535");
-        }
-        advertisedPort = value;
+                throw new IllegalArgumentException("advertisedPort = " + value + ": must be from 1 to 65535");
+            }
+            advertisedPort = value;
             return this;
         }
 
@@ -231,9 +233,9 @@ private String host = "127.0.0.1";
          */
         public Builder password(String value) {
             if (Objects.requireNonNull(value, "password").isEmpty()) {
-            throw new IllegalArgumentException("password = \"\": must not be empty");
-        }
-        password = Bytes.utf8(Placeholders.requireResolved("password", value));
+                throw new IllegalArgumentException("password = \"\": must not be empty");
+            }
+            password = Bytes.utf8(Placeholders.requireResolved("password", value));
             return this;
         }
 
@@ -253,9 +255,9 @@ private String host = "127.0.0.1";
          */
         public Builder user(String name, String rules) {
             User user = AclRules.parse(Objects.requireNonNull(name, "name"), Objects.requireNonNull(rules, "rules"));
-        if (users.putIfAbsent(name, user) != null) {
-            throw new IllegalArgumentException("user = " + name + ": defined twice");
-        }
+            if (users.putIfAbsent(name, user) != null) {
+                throw new IllegalArgumentException("user = " + name + ": defined twice");
+            }
             return this;
         }
 
@@ -353,9 +355,9 @@ private String host = "127.0.0.1";
          */
         public Builder scriptMemoryLimit(long bytes) {
             if (bytes < 1) {
-            throw new IllegalArgumentException("scriptMemoryLimit = " + bytes + ": must be positive");
-        }
-        scriptMemoryLimit = bytes;
+                throw new IllegalArgumentException("scriptMemoryLimit = " + bytes + ": must be positive");
+            }
+            scriptMemoryLimit = bytes;
             return this;
         }
 
@@ -437,9 +439,9 @@ private String host = "127.0.0.1";
          */
         public Builder maxUnreadBytes(long value) {
             if (value < 1) {
-            throw new IllegalArgumentException("maxUnreadBytes = " + value + ": must be positive");
-        }
-        maxUnreadBytes = value;
+                throw new IllegalArgumentException("maxUnreadBytes = " + value + ": must be positive");
+            }
+            maxUnreadBytes = value;
             return this;
         }
 
@@ -469,10 +471,10 @@ private String host = "127.0.0.1";
          */
         public Builder notifyKeyspaceEvents(String value) {
             try {
-            keyspaceEvents = KeyspaceEvents.parse(Objects.requireNonNull(value, "notifyKeyspaceEvents"));
-        } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("notifyKeyspaceEvents = " + value + ": " + e.getMessage(), e);
-        }
+                keyspaceEvents = KeyspaceEvents.parse(Objects.requireNonNull(value, "notifyKeyspaceEvents"));
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException("notifyKeyspaceEvents = " + value + ": " + e.getMessage(), e);
+            }
             return this;
         }
 
@@ -489,10 +491,10 @@ private String host = "127.0.0.1";
          */
         public Builder maxmemoryPolicy(String value) {
             try {
-            evictionPolicy = EvictionPolicy.parse(Objects.requireNonNull(value, "maxmemoryPolicy"));
-        } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException("maxmemoryPolicy = " + value + ": " + e.getMessage(), e);
-        }
+                evictionPolicy = EvictionPolicy.parse(Objects.requireNonNull(value, "maxmemoryPolicy"));
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException("maxmemoryPolicy = " + value + ": " + e.getMessage(), e);
+            }
             return this;
         }
 
@@ -518,67 +520,67 @@ private String host = "127.0.0.1";
             }
             return adapter;
         }
-    
-    /** Checks that the settings do not contradict each other, and returns the configuration of the server. */
-    private RedisServer.Config toConfig() {
-        if (requireClientCertificates && tls == null) {
-            throw new IllegalArgumentException("requireClientCertificates = true: needs tls");
-        }
-        if (password != null && users.containsKey(Users.DEFAULT)) {
-            throw new IllegalArgumentException(
-                    "password and user = default: both settings define the user 'default'; remove one"
-                            + " of them. To keep both a password and rules, put the password into the user's"
-                            + " rules");
-        }
-        return new RedisServer.Config(
-                host,
-                port,
-                mode,
-                advertisedHost,
-                advertisedPort,
-                password,
-                new Users(password == null ? null : UnsafeBytes.array(password), users.values(), aclFile),
-                tls == null ? null : new TlsSettings(tls, requireClientCertificates, tlsHandshakeTimeout),
-                timeout,
-                scriptLimits(),
-                maxClients != null ? maxClients : defaultMaxClients(),
-                threads,
-                maxPipeline,
-                orderAcrossKeys,
-                maxUnreadBytes,
-                Math.max(maxUnreadBytes, ReplyMemory.HEAP.maxBytes()),
-                READ_PATIENCE,
-                new RequestParser.Limits(MAX_STRING_BYTES, MAX_ARGUMENTS, MAX_REQUEST_BYTES),
-                clock);
-    }
 
-    /** Returns the number of connections that fit into a quarter of the heap. */
-    private int defaultMaxClients() {
-        long each = tls == null ? CONNECTION_BYTES : TLS_CONNECTION_BYTES;
-        return (int) Math.min(MAX_CLIENTS, Runtime.getRuntime().maxMemory() / 4 / each);
-    }
-
-    private ScriptLimits scriptLimits() {
-        Duration time = scriptTimeLimit != null ? scriptTimeLimit : ScriptLimits.defaultTime(timeout);
-        if (time.compareTo(timeout) >= 0) {
-            throw new IllegalArgumentException(
-                    "scriptTimeLimit = " + time + ": must be less than timeout = " + timeout);
+        /** Checks that the settings do not contradict each other, and returns the configuration of the server. */
+        private RedisServer.Config toConfig() {
+            if (requireClientCertificates && tls == null) {
+                throw new IllegalArgumentException("requireClientCertificates = true: needs tls");
+            }
+            if (password != null && users.containsKey(Users.DEFAULT)) {
+                throw new IllegalArgumentException(
+                        "password and user = default: both settings define the user 'default'; remove one"
+                                + " of them. To keep both a password and rules, put the password into the user's"
+                                + " rules");
+            }
+            return new RedisServer.Config(
+                    host,
+                    port,
+                    mode,
+                    advertisedHost,
+                    advertisedPort,
+                    password,
+                    new Users(password == null ? null : UnsafeBytes.array(password), users.values(), aclFile),
+                    tls == null ? null : new TlsSettings(tls, requireClientCertificates, tlsHandshakeTimeout),
+                    timeout,
+                    scriptLimits(),
+                    maxClients != null ? maxClients : defaultMaxClients(),
+                    threads,
+                    maxPipeline,
+                    orderAcrossKeys,
+                    maxUnreadBytes,
+                    Math.max(maxUnreadBytes, ReplyMemory.HEAP.maxBytes()),
+                    READ_PATIENCE,
+                    new RequestParser.Limits(MAX_STRING_BYTES, MAX_ARGUMENTS, MAX_REQUEST_BYTES),
+                    clock);
         }
-        return new ScriptLimits(time, scriptMemoryLimit);
-    }
 
-    private static Duration atLeastAMillisecond(String name, Duration value) {
-        if (Objects.requireNonNull(value, name).compareTo(Duration.ofMillis(1)) < 0) {
-            throw new IllegalArgumentException(name + " = " + value + ": must be at least 1 ms");
+        /** Returns the number of connections that fit into a quarter of the heap. */
+        private int defaultMaxClients() {
+            long each = tls == null ? CONNECTION_BYTES : TLS_CONNECTION_BYTES;
+            return (int) Math.min(MAX_CLIENTS, Runtime.getRuntime().maxMemory() / 4 / each);
         }
-        return value;
-    }
 
-    private static int positive(String name, int value) {
-        if (value < 1) {
-            throw new IllegalArgumentException(name + " = " + value + ": must be positive");
+        private ScriptLimits scriptLimits() {
+            Duration time = scriptTimeLimit != null ? scriptTimeLimit : ScriptLimits.defaultTime(timeout);
+            if (time.compareTo(timeout) >= 0) {
+                throw new IllegalArgumentException(
+                        "scriptTimeLimit = " + time + ": must be less than timeout = " + timeout);
+            }
+            return new ScriptLimits(time, scriptMemoryLimit);
         }
-        return value;
+
+        private static Duration atLeastAMillisecond(String name, Duration value) {
+            if (Objects.requireNonNull(value, name).compareTo(Duration.ofMillis(1)) < 0) {
+                throw new IllegalArgumentException(name + " = " + value + ": must be at least 1 ms");
+            }
+            return value;
+        }
+
+        private static int positive(String name, int value) {
+            if (value < 1) {
+                throw new IllegalArgumentException(name + " = " + value + ": must be positive");
+            }
+            return value;
+        }
     }
-}
 }

@@ -1,8 +1,8 @@
 package io.elastickv.benchmarks;
 
-import io.elastickv.benchmarks.cluster.ChildJvm;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
+import io.elastickv.benchmarks.cluster.ChildJvm;
 import io.elastickv.benchmarks.measure.ClosedLoop;
 import io.elastickv.benchmarks.measure.Load;
 import io.elastickv.benchmarks.measure.ThreadLoad;

@@ -1,8 +1,8 @@
 package io.elastickv.benchmarks;
 
-import io.elastickv.benchmarks.cluster.BenchmarkCluster;
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
+import io.elastickv.benchmarks.cluster.BenchmarkCluster;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.jgroupsraft.JGroupsRaft;

@@ -1,7 +1,7 @@
 package io.elastickv.benchmarks;
 
-import io.elastickv.benchmarks.cluster.ChildJvm;
 import io.elastickv.api.Bytes;
+import io.elastickv.benchmarks.cluster.ChildJvm;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.samples.LocalCluster;

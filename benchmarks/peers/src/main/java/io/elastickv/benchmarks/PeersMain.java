@@ -1,7 +1,7 @@
 package io.elastickv.benchmarks;
 
-import io.elastickv.benchmarks.cluster.Workspace;
 import io.elastickv.benchmarks.cluster.ChildJvm;
+import io.elastickv.benchmarks.cluster.Workspace;
 import io.elastickv.benchmarks.measure.Samples;
 import io.elastickv.samples.Plot;
 import io.elastickv.samples.TemporaryDirectory;

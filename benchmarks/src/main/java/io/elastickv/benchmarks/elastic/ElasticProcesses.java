@@ -1,7 +1,7 @@
 package io.elastickv.benchmarks.elastic;
 
-import io.elastickv.benchmarks.cluster.ChildJvm;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.benchmarks.cluster.ChildJvm;
 import io.elastickv.embedded.LoadSpreading;
 import io.elastickv.samples.LocalCluster;
 import java.lang.ProcessBuilder.Redirect;

@@ -1,13 +1,13 @@
 package io.elastickv.benchmarks.elastic;
 
-import io.elastickv.benchmarks.measure.OptionLimits;
-import io.elastickv.benchmarks.cluster.Workspace;
-import io.elastickv.benchmarks.cluster.BenchmarkCluster;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.benchmarks.cluster.BenchmarkCluster;
+import io.elastickv.benchmarks.cluster.Workspace;
 import io.elastickv.benchmarks.measure.ClosedLoop;
 import io.elastickv.benchmarks.measure.MarkdownTable;
+import io.elastickv.benchmarks.measure.OptionLimits;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.elastickv.benchmarks.service;
 
-import io.elastickv.benchmarks.cluster.OtherBuild;
 import io.elastickv.benchmarks.cluster.BenchmarkCluster;
+import io.elastickv.benchmarks.cluster.OtherBuild;
 import io.elastickv.benchmarks.measure.Turns;
 import io.elastickv.samples.TemporaryDirectory;
 import java.nio.file.Path;

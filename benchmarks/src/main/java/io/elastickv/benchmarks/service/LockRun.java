@@ -1,7 +1,7 @@
 package io.elastickv.benchmarks.service;
 
-import io.elastickv.benchmarks.cluster.BenchmarkCluster;
 import io.elastickv.api.FencedLock;
+import io.elastickv.benchmarks.cluster.BenchmarkCluster;
 import io.elastickv.benchmarks.measure.CpuClock;
 import io.elastickv.benchmarks.measure.Samples;
 import io.elastickv.benchmarks.measure.ThreadLoad;

@@ -1,11 +1,11 @@
 package io.elastickv.benchmarks.service;
 
-import io.elastickv.benchmarks.measure.OptionLimits;
-import io.elastickv.benchmarks.cluster.Workspace;
-import io.elastickv.benchmarks.cluster.SingleNode;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.elastickv.api.NearCacheOptions;
+import io.elastickv.benchmarks.cluster.SingleNode;
+import io.elastickv.benchmarks.cluster.Workspace;
 import io.elastickv.benchmarks.measure.MarkdownTable;
+import io.elastickv.benchmarks.measure.OptionLimits;
 import io.elastickv.benchmarks.measure.Samples;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.samples.TemporaryDirectory;

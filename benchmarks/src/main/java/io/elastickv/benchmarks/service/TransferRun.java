@@ -1,11 +1,11 @@
 package io.elastickv.benchmarks.service;
 
-import io.elastickv.benchmarks.cluster.BenchmarkCluster;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Transaction;
+import io.elastickv.benchmarks.cluster.BenchmarkCluster;
 import io.elastickv.benchmarks.measure.ThreadLoad;
 import io.elastickv.benchmarks.measure.Turns;
 import io.elastickv.benchmarks.measure.Turns.Series;

@@ -1,9 +1,9 @@
 package io.elastickv.benchmarks.service;
 
-import io.elastickv.benchmarks.cluster.BenchmarkCluster;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedQueue;
+import io.elastickv.benchmarks.cluster.BenchmarkCluster;
 import io.elastickv.benchmarks.measure.ClosedLoop;
 import io.elastickv.benchmarks.measure.Turns;
 import io.elastickv.benchmarks.measure.Turns.Series;

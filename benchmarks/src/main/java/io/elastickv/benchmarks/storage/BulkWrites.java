@@ -1,10 +1,10 @@
 package io.elastickv.benchmarks.storage;
 
-import io.elastickv.benchmarks.cluster.SingleNode;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.benchmarks.cluster.SingleNode;
 import io.elastickv.benchmarks.measure.ClosedLoop;
 import io.elastickv.benchmarks.measure.Workload;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package io.elastickv.benchmarks.storage;
 
-import io.elastickv.benchmarks.cluster.SingleNode;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
+import io.elastickv.benchmarks.cluster.SingleNode;
 import io.elastickv.benchmarks.measure.ClosedLoop;
 import io.elastickv.benchmarks.measure.CpuClock;
 import io.elastickv.benchmarks.measure.Workload;

@@ -1,9 +1,9 @@
 package io.elastickv.benchmarks.storage;
 
-import io.elastickv.benchmarks.measure.OptionLimits;
-import io.elastickv.benchmarks.cluster.Workspace;
 import io.elastickv.benchmarks.cluster.ChildJvm;
+import io.elastickv.benchmarks.cluster.Workspace;
 import io.elastickv.benchmarks.measure.MarkdownTable;
+import io.elastickv.benchmarks.measure.OptionLimits;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.elastickv.benchmarks.storage;
 
-import io.elastickv.benchmarks.measure.OptionLimits;
 import io.elastickv.benchmarks.cluster.Workspace;
 import io.elastickv.benchmarks.measure.MarkdownTable;
+import io.elastickv.benchmarks.measure.OptionLimits;
 import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;
 import java.util.List;

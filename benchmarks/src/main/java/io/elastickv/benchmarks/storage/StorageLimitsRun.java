@@ -1,7 +1,5 @@
 package io.elastickv.benchmarks.storage;
 
-import io.elastickv.benchmarks.cluster.SingleNode;
-import io.elastickv.benchmarks.cluster.ChildJvm;
 import static io.elastickv.benchmarks.cluster.SingleNode.TIMEOUT;
 import static io.elastickv.benchmarks.cluster.SingleNode.expect;
 import static io.elastickv.benchmarks.storage.SampledCosts.RANGE_KEYS;
@@ -11,6 +9,8 @@ import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.SlotView;
+import io.elastickv.benchmarks.cluster.ChildJvm;
+import io.elastickv.benchmarks.cluster.SingleNode;
 import io.elastickv.benchmarks.measure.ClosedLoop;
 import io.elastickv.benchmarks.measure.ProcessUsage;
 import io.elastickv.benchmarks.measure.Workload;

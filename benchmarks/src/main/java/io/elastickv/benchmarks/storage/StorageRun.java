@@ -1,7 +1,5 @@
 package io.elastickv.benchmarks.storage;
 
-import io.elastickv.benchmarks.cluster.SingleNode;
-import io.elastickv.benchmarks.cluster.ChildJvm;
 import static io.elastickv.benchmarks.cluster.SingleNode.TIMEOUT;
 import static io.elastickv.benchmarks.cluster.SingleNode.expect;
 import static io.elastickv.benchmarks.storage.SampledCosts.VALUE_BYTES;
@@ -12,6 +10,8 @@ import io.elastickv.api.KeySlot;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.SlotRange;
+import io.elastickv.benchmarks.cluster.ChildJvm;
+import io.elastickv.benchmarks.cluster.SingleNode;
 import io.elastickv.benchmarks.measure.CpuClock;
 import io.elastickv.benchmarks.measure.ProcessUsage;
 import io.elastickv.benchmarks.measure.Workload;

@@ -1,6 +1,5 @@
 package io.elastickv.cli.internal;
 
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -19,8 +18,7 @@ final class AcceptLossCommand extends Subcommand {
     public Integer call() {
         // session().admin() would wait for a cluster, but after the loss of all instances there is none.
         String loss = session().node().admin().acceptLoss(waiting.atMost());
-        output()
-                .result(Json.of("loss", loss), loss, "accepted. The cluster continues within about half a minute");
+        output().result(Json.of("loss", loss), loss, "accepted. The cluster continues within about half a minute");
         return ExitCode.OK;
     }
 }

@@ -6,7 +6,6 @@ import io.elastickv.api.ImportMode;
 import io.elastickv.api.ImportResult;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -50,8 +49,7 @@ final class BackupCommands {
         @Override
         public Integer call() {
             BackupInfo info = session().backups().exportTo(file, within.duration, progress(session()));
-            output()
-                    .result(
+            output().result(
                             info,
                             "exported " + info.entries() + " entries of " + info.shards() + " shards, " + info.bytes()
                                     + " bytes, as of " + info.takenAt());
@@ -77,14 +75,14 @@ final class BackupCommands {
 
         @Override
         public Integer call() {
-            ImportResult result = session().backups()
+            ImportResult result = session()
+                    .backups()
                     .importFrom(
                             file,
                             overExisting ? ImportMode.OVER_EXISTING : ImportMode.INTO_EMPTY,
                             within.duration,
                             progress(session()));
-            output()
-                    .result(
+            output().result(
                             result,
                             "imported " + result.restored() + " entries as of "
                                     + result.backup().takenAt() + ", " + result.expired() + " had expired");

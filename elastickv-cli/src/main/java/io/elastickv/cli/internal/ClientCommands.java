@@ -23,7 +23,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -41,9 +40,40 @@ public final class ClientCommands {
 
     /** Returns a command line that has {@code root} as its top-level command and all client commands as subcommands. */
     public static CommandLine commandLine(Object root, ToolSession session) {
-        List<Subcommand> commands = List.of(new Put(), new Get(), new Delete(), new Scan(), new Explain(), new StatusCommand(), new HeatCommand(), new HotCommand(), new InventoryCommands.Maps(), new InventoryCommands.Collections(), new InventoryCommands.Watches(), new InventoryCommands.Memory(), new LockCommands.Locks(), new LockCommands.ForceUnlock(), new ServeCommand(), new PlacementCommands.Plan(), new DrainCommand(), new PlacementCommands.Split(), new PlacementCommands.Merge(), new PlacementCommands.Move(), new PlacementCommands.Rebalance(), new PlacementCommands.Replication(), new BackupCommands.Export(), new BackupCommands.Import(), new CopyRedisCommand(), new ReplicaCommands.Add(), new ReplicaCommands.Remove(), new ReadyCommand(), new UpgradeCommand(), new LossCommand(), new AcceptLossCommand());
-CommandLine line = new CommandLine(root);
-commands.forEach(command -> command.addTo(line, session));
+        List<Subcommand> commands = List.of(
+                new Put(),
+                new Get(),
+                new Delete(),
+                new Scan(),
+                new Explain(),
+                new StatusCommand(),
+                new HeatCommand(),
+                new HotCommand(),
+                new InventoryCommands.Maps(),
+                new InventoryCommands.Collections(),
+                new InventoryCommands.Watches(),
+                new InventoryCommands.Memory(),
+                new LockCommands.Locks(),
+                new LockCommands.ForceUnlock(),
+                new ServeCommand(),
+                new PlacementCommands.Plan(),
+                new DrainCommand(),
+                new PlacementCommands.Split(),
+                new PlacementCommands.Merge(),
+                new PlacementCommands.Move(),
+                new PlacementCommands.Rebalance(),
+                new PlacementCommands.Replication(),
+                new BackupCommands.Export(),
+                new BackupCommands.Import(),
+                new CopyRedisCommand(),
+                new ReplicaCommands.Add(),
+                new ReplicaCommands.Remove(),
+                new ReadyCommand(),
+                new UpgradeCommand(),
+                new LossCommand(),
+                new AcceptLossCommand());
+        CommandLine line = new CommandLine(root);
+        commands.forEach(command -> command.addTo(line, session));
         JsonOption json = new JsonOption();
         Output output = session.output();
         return CommandLines.prepare(line.addMixin("json", json))
@@ -118,7 +148,8 @@ commands.forEach(command -> command.addTo(line, session));
             Duration expiry = ttl;
             PutOptions options = PutOptions.defaults();
             Bytes bytes = bytes();
-            long version = session().store()
+            long version = session()
+                    .store()
                     .put(Bytes.utf8(key), bytes, expiry == null ? options : options.expireAfter(expiry))
                     .version();
             output().result(Json.of("version", version), "version " + version);
@@ -254,9 +285,7 @@ commands.forEach(command -> command.addTo(line, session));
         }
     }
 
-    @Command(
-            name = "explain",
-            description = "Prints the slot, shard, leader and replicas of a key.")
+    @Command(name = "explain", description = "Prints the slot, shard, leader and replicas of a key.")
     private static final class Explain extends Subcommand {
 
         @Parameters(index = "0", paramLabel = "KEY")
@@ -267,8 +296,7 @@ commands.forEach(command -> command.addTo(line, session));
             ClusterView cluster = session().cluster();
             KeyLocation location = cluster.explain(Bytes.utf8(key));
             List<String> replicas = cluster.shardOfSlot(location.slot()).replicas();
-            output()
-                    .result(
+            output().result(
                             Json.of("slot", location.slot())
                                     .and("shard", location.shard())
                                     .and("leader", location.leader())

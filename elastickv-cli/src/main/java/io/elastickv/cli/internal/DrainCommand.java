@@ -5,7 +5,6 @@ import io.elastickv.api.ClusterView;
 import io.elastickv.api.ShardInfo;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -54,8 +53,7 @@ final class DrainCommand extends Subcommand {
             timer.shutdown();
             timer.awaitTermination(1, TimeUnit.MINUTES);
         }
-        output()
-                .result(
+        output().result(
                         Json.of("node", node).and("drained", true),
                         "node " + node + " has no replica any more and may be stopped");
         return ExitCode.OK;

@@ -11,7 +11,6 @@ import java.time.format.DateTimeFormatter;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
@@ -77,7 +76,8 @@ final class HeatCommand extends Subcommand {
                 output.text(" ".repeat(9) + shardLine);
             }
             try {
-                HeatHistory.Row row = history.add(Instant.now(), cluster.slotLoads(session().timeout()));
+                HeatHistory.Row row =
+                        history.add(Instant.now(), cluster.slotLoads(session().timeout()));
                 double sum = 0;
                 for (double load : row.loads()) {
                     sum += load;
@@ -106,8 +106,7 @@ final class HeatCommand extends Subcommand {
     private void reportOperations(ClusterView cluster, Set<String> reported) {
         for (OperationInfo operation : cluster.operations()) {
             if (reported.add(operation.id() + " " + operation.outcome())) {
-                output()
-                        .result(
+                output().result(
                                 Json.of("operation", operation),
                                 "         " + (operation.isRunning() ? "begins " : "ended ") + operation.id() + ": "
                                         + operation.what()

@@ -3,7 +3,6 @@ package io.elastickv.cli.internal;
 import io.elastickv.api.ShardLoadInfo;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -52,8 +51,7 @@ final class HotCommand extends Subcommand {
                     Figures.count(shard.writesPerSecond()),
                     StatusCommand.hotKeys(shard));
         }
-        output()
-                .result(
+        output().result(
                         Json.of("opsPerSecond", total).and("shards", hottest),
                         hottest.isEmpty() ? "all shards are idle" : table);
         return ExitCode.OK;

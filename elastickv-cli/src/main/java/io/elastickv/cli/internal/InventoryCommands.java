@@ -6,9 +6,7 @@ import io.elastickv.api.MapInfo;
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.WatchInfo;
 import java.util.List;
-import java.util.Locale;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -56,7 +54,8 @@ final class InventoryCommands {
 
         @Override
         public Integer call() {
-            List<CollectionInfo> collections = session().admin().collections(limit, session().timeout());
+            List<CollectionInfo> collections =
+                    session().admin().collections(limit, session().timeout());
             TextTable table = new TextTable("KIND", "NAME", "SIZE", "READY", "DELAYED", "IN FLIGHT", "DEAD");
             for (CollectionInfo collection : collections) {
                 table.row(
@@ -68,8 +67,7 @@ final class InventoryCommands {
                         messages(collection, DistributedQueue.Counts::inFlight),
                         messages(collection, DistributedQueue.Counts::deadLetters));
             }
-            output()
-                    .result(
+            output().result(
                             Json.of("collections", collections),
                             collections.isEmpty() ? "there are no queues, sets or topics" : table);
             return ExitCode.OK;
@@ -122,8 +120,7 @@ final class InventoryCommands {
         public Integer call() {
             List<MemoryInfo> nodes = session().admin().memory(session().timeout());
             if (nodes.isEmpty()) {
-                return output()
-                        .error(
+                return output().error(
                                 ExitCode.NOT_APPLIED,
                                 "no node reported its memory within --timeout;"
                                         + " the nodes may be unreachable or run an older release");

@@ -3,7 +3,6 @@ package io.elastickv.cli.internal;
 import io.elastickv.api.LockHolder;
 import io.elastickv.api.LockInfo;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -62,13 +61,11 @@ final class LockCommands {
         public Integer call() {
             int ended = session().admin().forceRelease(name, session().timeout());
             if (ended == 0) {
-                return output()
-                        .error(
+                return output().error(
                                 ExitCode.NOT_FOUND,
                                 "lock " + name + " has no holder; run 'locks' to list the locks in use");
             }
-            output()
-                    .result(
+            output().result(
                             Json.of("lock", name).and("endedGrants", ended),
                             "took lock " + name + " away from " + ended + (ended == 1 ? " holder" : " holders"));
             return ExitCode.OK;

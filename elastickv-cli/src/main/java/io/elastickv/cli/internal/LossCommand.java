@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -52,8 +51,7 @@ final class LossCommand extends Subcommand {
         } else {
             lines.add("nothing was changed; --accept-loss does it");
         }
-        output()
-                .result(
+        output().result(
                         Json.of("lostMajorities", groups).and("recovered", accept && !groups.isEmpty()),
                         lines.toArray());
         return ExitCode.OK;

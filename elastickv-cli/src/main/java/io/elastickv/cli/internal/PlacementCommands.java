@@ -5,8 +5,6 @@ import io.elastickv.api.PlanInfo;
 import io.elastickv.api.PlannedOperation;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -65,17 +63,14 @@ public final class PlacementCommands {
         @Override
         public Integer call() {
             int child = session().admin().splitShard(shard, slot, waiting.atMost());
-            output()
-                    .result(
+            output().result(
                             Json.of("shard", shard).and("newShard", child).and("firstSlot", slot),
                             "shard " + child + " has the slots of shard " + shard + " from " + slot + " on");
             return ExitCode.OK;
         }
     }
 
-    @Command(
-            name = "merge",
-            description = "Merges a shard with the shard that owns the next higher slots.")
+    @Command(name = "merge", description = "Merges a shard with the shard that owns the next higher slots.")
     static final class Merge extends Subcommand {
 
         @Parameters(index = "0", paramLabel = "SHARD")
@@ -87,8 +82,7 @@ public final class PlacementCommands {
         @Override
         public Integer call() {
             session().admin().mergeShards(shard, waiting.atMost());
-            output()
-                    .result(
+            output().result(
                             Json.of("shard", shard),
                             "shard " + shard
                                     + " was merged with the shard that owned the next higher slots, and now owns"
@@ -97,9 +91,7 @@ public final class PlacementCommands {
         }
     }
 
-    @Command(
-            name = "move",
-            description = "Moves a replica of a shard from one member to another.")
+    @Command(name = "move", description = "Moves a replica of a shard from one member to another.")
     static final class Move extends Subcommand {
 
         @Parameters(index = "0", paramLabel = "SHARD")
@@ -117,8 +109,7 @@ public final class PlacementCommands {
         @Override
         public Integer call() {
             session().admin().moveReplica(shard, from, to, waiting.atMost());
-            output()
-                    .result(
+            output().result(
                             Json.of("shard", shard).and("from", from).and("to", to),
                             "shard " + shard + " has a replica on " + to + " in place of that on " + from);
             return ExitCode.OK;
@@ -150,8 +141,7 @@ public final class PlacementCommands {
         @Override
         public Integer call() {
             session().admin().setAutomation(choice.automation, session().timeout());
-            output()
-                    .result(Json.of("automation", choice.automation), "automation " + Figures.word(choice.automation));
+            output().result(Json.of("automation", choice.automation), "automation " + Figures.word(choice.automation));
             return ExitCode.OK;
         }
     }

@@ -3,7 +3,6 @@ package io.elastickv.cli.internal;
 import io.elastickv.api.Readiness;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

@@ -1,6 +1,5 @@
 package io.elastickv.cli.internal;
 
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -28,8 +27,7 @@ final class ReplicaCommands {
         @Override
         public Integer call() {
             session().admin().addReplica(shard, node, waiting.atMost());
-            output()
-                    .result(Json.of("shard", shard).and("added", node), "shard " + shard + " has a replica on " + node);
+            output().result(Json.of("shard", shard).and("added", node), "shard " + shard + " has a replica on " + node);
             return ExitCode.OK;
         }
     }
@@ -51,8 +49,7 @@ final class ReplicaCommands {
         @Override
         public Integer call() {
             session().admin().removeReplica(shard, node, waiting.atMost());
-            output()
-                    .result(
+            output().result(
                             Json.of("shard", shard).and("removed", node),
                             "shard " + shard + " has no replica on " + node);
             return ExitCode.OK;

@@ -4,16 +4,13 @@ import io.elastickv.status.StatusServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Serves the status page over HTTP. */
-@Command(
-        name = "serve",
-        description = "Serves the live, read-only status page over HTTP until the tool is stopped.")
+@Command(name = "serve", description = "Serves the live, read-only status page over HTTP until the tool is stopped.")
 final class ServeCommand extends Subcommand {
 
     @Option(

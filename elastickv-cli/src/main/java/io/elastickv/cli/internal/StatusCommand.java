@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -187,7 +186,9 @@ final class StatusCommand extends Subcommand {
     /** Returns the replicas as the shard's leader sees them, or an empty list if no leader answers. */
     private List<ReplicaInfo> replicasOf(ShardInfo shard, ClusterView cluster) {
         try {
-            return shard.leader().isPresent() ? cluster.replicas(shard.id(), session().timeout()) : List.of();
+            return shard.leader().isPresent()
+                    ? cluster.replicas(shard.id(), session().timeout())
+                    : List.of();
         } catch (ElastickvException e) {
             output().warning(CommandLines.firstLine(e));
             return List.of();

@@ -9,12 +9,19 @@ import picocli.CommandLine.Command;
 /** A subcommand of the tool. {@link #call} returns an {@link ExitCode}. */
 @Command(mixinStandardHelpOptions = true)
 abstract class Subcommand implements Callable<Integer> {
-private @Nullable ToolSession session;
+    private @Nullable ToolSession session;
 
-/** Adds this command to {@code parent}, where the command runs in the given session. */
-final void addTo(CommandLine parent, ToolSession session) { this.session = session; parent.addSubcommand(this); }
+    /** Adds this command to {@code parent}, where the command runs in the given session. */
+    final void addTo(CommandLine parent, ToolSession session) {
+        this.session = session;
+        parent.addSubcommand(this);
+    }
 
-final ToolSession session() { return Objects.requireNonNull(session, "the command was not added to a command line"); }
+    final ToolSession session() {
+        return Objects.requireNonNull(session, "the command was not added to a command line");
+    }
 
-final Output output() { return session().output(); }
+    final Output output() {
+        return session().output();
+    }
 }

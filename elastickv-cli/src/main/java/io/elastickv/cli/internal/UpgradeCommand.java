@@ -4,7 +4,6 @@ import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.UpgradeStatus;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 

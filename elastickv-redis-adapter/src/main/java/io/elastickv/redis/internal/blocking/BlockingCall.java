@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 /** Presents a client's call of a command with the flag {@code blocking} as a {@link BlockingRequest}. */
 public record BlockingCall(Call call, List<Bytes> keys, String demand) implements BlockingRequest {
 
-
     /** Starts a call, which gets its reply when there is data or when its wait ends. */
     public static void start(Call call, CommandSpec spec, BlockedClients clients) {
         if (mayWait(call, spec)) {
@@ -63,8 +62,6 @@ public record BlockingCall(Call call, List<Bytes> keys, String demand) implement
     public long clientId() {
         return call.client().id();
     }
-
-
 
     @Override
     public CompletableFuture<Reply> attempt(byte @Nullable [][] arguments, @Nullable Bytes wokenBy) {

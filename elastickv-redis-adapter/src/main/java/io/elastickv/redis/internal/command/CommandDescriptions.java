@@ -132,7 +132,7 @@ public final class CommandDescriptions {
     }
 
     /** Appends one entry to the items of a dictionary. */
-static void add(List<Reply> items, String name, Reply value) {
+    static void add(List<Reply> items, String name, Reply value) {
         items.add(Reply.bulk(name));
         items.add(value);
     }

@@ -1,14 +1,14 @@
 package io.elastickv.redis.internal.command;
 
-import java.util.Locale;
-import io.elastickv.redis.internal.command.syntax.Help;
 import io.elastickv.api.Bytes;
 import io.elastickv.redis.internal.command.syntax.Arguments;
 import io.elastickv.redis.internal.command.syntax.CommandException;
+import io.elastickv.redis.internal.command.syntax.Help;
 import io.elastickv.redis.internal.command.syntax.KeySpec;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -268,8 +268,14 @@ public final class CommandSpec {
         return sub;
     }
 
-/** Defines and returns the subcommand {@code HELP}, whose {@code lines} describe the other subcommands. */
-public CommandSpec help(String since, List<String> lines) { return sub("help", 2).flags("loading stale").since(since).doc("Lists the subcommands.", "").does(call -> call.reply(Help.reply(name.toUpperCase(Locale.ROOT), lines))); }
+    /** Defines and returns the subcommand {@code HELP}, whose {@code lines} describe the other subcommands. */
+    public CommandSpec help(String since, List<String> lines) {
+        return sub("help", 2)
+                .flags("loading stale")
+                .since(since)
+                .doc("Lists the subcommands.", "")
+                .does(call -> call.reply(Help.reply(name.toUpperCase(Locale.ROOT), lines)));
+    }
 
     public CommandSpec flags(String words) {
         flags = words.isEmpty() ? List.of() : List.of(words.split(" "));

@@ -33,8 +33,14 @@ public final class CommandTable {
         return spec;
     }
 
-/** Defines a command that only groups subcommands. */
-public CommandSpec container(String name, String group, String since, String summary) { return add(name, -2).group(group).since(since).complexity("Depends on subcommand.").doc(summary, ""); }
+    /** Defines a command that only groups subcommands. */
+    public CommandSpec container(String name, String group, String since, String summary) {
+        return add(name, -2)
+                .group(group)
+                .since(since)
+                .complexity("Depends on subcommand.")
+                .doc(summary, "");
+    }
 
     /**
      * Registers an error reply that explains why the named commands are unsupported. The names have the format of

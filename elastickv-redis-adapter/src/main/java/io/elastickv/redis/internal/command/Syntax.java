@@ -219,5 +219,4 @@ final class Syntax {
                 return INTEGERS.contains(argument.name) ? "integer" : "string";
         }
     }
-
 }

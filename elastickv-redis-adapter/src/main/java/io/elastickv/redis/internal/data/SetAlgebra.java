@@ -55,7 +55,6 @@ final class SetAlgebra {
                 .runs(in -> store(in, name + "store", operation.apply(in, operands(in, 2, in.size()))));
     }
 
-
     /** Returns the first operand and the distinct other operands. A repeated key would only repeat the work. */
     private static List<@Nullable SetValue> operands(Invocation in, int from, int to) {
         List<@Nullable SetValue> operands = new ArrayList<>();

@@ -13,7 +13,6 @@ import io.elastickv.redis.internal.command.Server;
 import io.elastickv.redis.internal.command.SubscriptionChange;
 import io.elastickv.redis.internal.command.syntax.Arguments;
 import io.elastickv.redis.internal.command.syntax.CommandException;
-import io.elastickv.redis.internal.command.syntax.Help;
 import io.elastickv.redis.internal.glob.Glob;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
@@ -66,7 +65,8 @@ public final class PubSubCommands {
                 .since("7.0.0")
                 .key(1, 0, 1, "not_key")
                 .doc("Sends a message to a shard channel.", "shardchannel message");
-        CommandSpec pubsub = table.container("pubsub", "pubsub", "2.8.0", "Describes the subscriptions of the whole cluster.");
+        CommandSpec pubsub =
+                table.container("pubsub", "pubsub", "2.8.0", "Describes the subscriptions of the whole cluster.");
         sub(pubsub, "channels", -2, (bus, in) -> names(bus, in, Scope.CHANNEL))
                 .doc("Lists the channels that have subscribers.", "[pattern]");
         sub(pubsub, "numsub", -2, (bus, in) -> counts(bus, in, Scope.CHANNEL))
@@ -79,7 +79,7 @@ public final class PubSubCommands {
         sub(pubsub, "shardnumsub", -2, (bus, in) -> counts(bus, in, Scope.SHARD_CHANNEL))
                 .since("7.0.0")
                 .doc("Counts the subscribers of shard channels.", "[shardchannel [shardchannel ...]]");
-pubsub.help("6.2.0", HELP);
+        pubsub.help("6.2.0", HELP);
     }
 
     /** Returns the node's message bus, which itself waits for the cluster version that it needs. */

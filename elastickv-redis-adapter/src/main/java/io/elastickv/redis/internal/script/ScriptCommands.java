@@ -5,7 +5,6 @@ import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Server;
 import io.elastickv.redis.internal.command.syntax.CommandException;
-import io.elastickv.redis.internal.command.syntax.Help;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
@@ -54,7 +53,7 @@ public final class ScriptCommands {
         sub(script, "kill", 2, "noscript allow_busy", "Fails: a script ends by itself at the time limit.", "")
                 .tips("request_policy:all_shards response_policy:one_succeeded")
                 .does(call -> call.reply(Reply.error("NOTBUSY No scripts in execution right now.")));
-script.help("5.0.0", HELP).categories("scripting");
+        script.help("5.0.0", HELP).categories("scripting");
         table.refuse("ERR SCRIPT DEBUG is not supported: debug the script on a Redis server", "script|debug");
         ServiceLoader.load(ScriptEngine.class, ScriptEngine.class.getClassLoader())
                 .findFirst()

@@ -172,7 +172,7 @@ final class CommandPipeline {
 
     /** Accepts a command. The caller must call {@link #drain()} after submitting the last available command. */
     void submit(byte[][] arguments) {
-assert connection.inLoop();
+        assert connection.inLoop();
         PendingCall call = new PendingCall(this, arguments);
         boolean wasDraining = draining;
         draining = true;
@@ -197,7 +197,7 @@ assert connection.inLoop();
 
     /** Queues an error after the replies to the earlier commands, and closes the connection after sending the error. */
     void abort(@Nullable String error) {
-assert connection.inLoop();
+        assert connection.inLoop();
         PendingCall call = new PendingCall(this, new byte[0][]);
         call.done = true;
         call.resp3 = client.resp3();
@@ -293,7 +293,7 @@ assert connection.inLoop();
      * replies that are next in order.
      */
     void drain() {
-assert connection.inLoop();
+        assert connection.inLoop();
         draining = true;
         boolean more = true;
         while (more) {
@@ -379,7 +379,7 @@ assert connection.inLoop();
 
     /** Writes the replies of completed calls in order, for as long as the connection is writable. */
     void writeReplies() {
-assert connection.inLoop();
+        assert connection.inLoop();
         boolean wrote = false;
         PendingCall first = calls.peek();
         while (first != null && first.done && connection.writable()) {

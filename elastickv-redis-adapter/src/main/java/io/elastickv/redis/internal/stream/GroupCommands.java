@@ -3,7 +3,6 @@ package io.elastickv.redis.internal.stream;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.syntax.CommandException;
-import io.elastickv.redis.internal.command.syntax.Help;
 import io.elastickv.redis.internal.data.Family;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
@@ -49,8 +48,8 @@ final class GroupCommands {
     private GroupCommands() {}
 
     static void define(Family stream) {
-        CommandSpec xgroup = stream.table()
-                .container("xgroup", "stream", "5.0.0", "Manages the consumer groups of a stream.");
+        CommandSpec xgroup =
+                stream.table().container("xgroup", "stream", "5.0.0", "Manages the consumer groups of a stream.");
         stream.describe(xgroup.sub("create", -5), "5.0.0", "write denyoom")
                 .key(2, 0, 1, "RW insert")
                 .doc("Creates a consumer group.", "key group id [MKSTREAM] [ENTRIESREAD entries-read]")
@@ -71,7 +70,7 @@ final class GroupCommands {
                 .key(2, 0, 1, "RW delete")
                 .doc("Deletes a consumer and its pending entries.", "key group consumer")
                 .runs(GroupCommands::deleteConsumer);
-xgroup.help("5.0.0", HELP).categories("stream");
+        xgroup.help("5.0.0", HELP).categories("stream");
     }
 
     /** Marks the consumer that an argument names as seen now, and creates the consumer if necessary. */

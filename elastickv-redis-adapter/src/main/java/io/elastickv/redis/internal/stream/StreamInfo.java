@@ -2,7 +2,6 @@ package io.elastickv.redis.internal.stream;
 
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.Invocation;
-import io.elastickv.redis.internal.command.syntax.Help;
 import io.elastickv.redis.internal.data.Family;
 import io.elastickv.redis.internal.data.ReplyBudget;
 import io.elastickv.redis.internal.resp.Replies;
@@ -42,7 +41,7 @@ final class StreamInfo {
                 .tips("nondeterministic_output")
                 .doc("Lists the consumers of a group.", "key group")
                 .runs(StreamInfo::consumers);
-xinfo.help("5.0.0", HELP).categories("stream");
+        xinfo.help("5.0.0", HELP).categories("stream");
     }
 
     private static Stream stream(Invocation in) {

@@ -47,7 +47,15 @@ import java.util.Optional;
  * @param servedSlots the number of slots whose shard has a leader
  * @param epoch the highest Raft term of any shard
  */
-public record Topology(Node self, List<Node> nodes, List<Node> followers, List<Shard> shards, boolean complete, int assignedSlots, int servedSlots, long epoch) {
+public record Topology(
+        Node self,
+        List<Node> nodes,
+        List<Node> followers,
+        List<Shard> shards,
+        boolean complete,
+        int assignedSlots,
+        int servedSlots,
+        long epoch) {
 
     /**
      * A node that runs an adapter.
@@ -78,9 +86,6 @@ public record Topology(Node self, List<Node> nodes, List<Node> followers, List<S
      *     listed here, because clients would then reject the whole reply.
      */
     public record Shard(List<SlotRange> slots, Node master, List<Node> replicas) {}
-
-    
-
 
     /**
      * Returns the topology that {@code cluster} currently reports.
@@ -225,7 +230,6 @@ public record Topology(Node self, List<Node> nodes, List<Node> followers, List<S
         }
     }
 
-
     /** Returns the slots that the local node leads or, if the node is reported as a replica, that its master leads. */
     public List<SlotRange> listedSlots() {
         String master = self.master().orElse(self.id());
@@ -234,11 +238,4 @@ public record Topology(Node self, List<Node> nodes, List<Node> followers, List<S
                 .flatMap(node -> node.slots().stream())
                 .toList();
     }
-
-
-
-
-
-
-
 }

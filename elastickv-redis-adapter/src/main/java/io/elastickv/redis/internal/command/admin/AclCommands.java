@@ -13,7 +13,6 @@ import io.elastickv.redis.internal.command.Permissions;
 import io.elastickv.redis.internal.command.Server;
 import io.elastickv.redis.internal.command.syntax.Ascii;
 import io.elastickv.redis.internal.command.syntax.CommandException;
-import io.elastickv.redis.internal.command.syntax.Help;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.io.UncheckedIOException;
@@ -92,7 +91,7 @@ public final class AclCommands {
         sub(acl, "load", 2, ADMIN_FLAGS, "Reloads this node's ACL file.", "")
                 .alone()
                 .does(this::load);
-acl.help("6.0.0", HELP);
+        acl.help("6.0.0", HELP);
     }
 
     private static CommandSpec sub(

@@ -9,7 +9,6 @@ import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Server;
 import io.elastickv.redis.internal.command.syntax.CommandException;
-import io.elastickv.redis.internal.command.syntax.Help;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
@@ -30,7 +29,8 @@ public final class ClientCommands {
     }
 
     public void define(CommandTable table) {
-        CommandSpec client = table.container("client", "connection", "2.4.0", "Shows and manages this adapter's connections.");
+        CommandSpec client =
+                table.container("client", "connection", "2.4.0", "Shows and manages this adapter's connections.");
         sub(client, "id", 2, FLAGS, "5.0.0", "Returns this connection's ID.", "")
                 .does(call -> call.reply(Reply.integer(call.client().id())));
         sub(client, "info", 2, FLAGS, "6.2.0", "Describes this connection.", "")
@@ -100,7 +100,7 @@ public final class ClientCommands {
                     server.unpause();
                     call.reply(Replies.OK);
                 });
-client.help("5.0.0", HELP).categories("connection");
+        client.help("5.0.0", HELP).categories("connection");
     }
 
     /**

@@ -10,7 +10,6 @@ import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Server;
 import io.elastickv.redis.internal.command.ServerMode;
 import io.elastickv.redis.internal.command.syntax.CommandException;
-import io.elastickv.redis.internal.command.syntax.Help;
 import io.elastickv.redis.internal.memory.WorkMemory;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
@@ -101,7 +100,7 @@ public final class ClusterCommands {
                 .flags("admin stale")
                 .tips("nondeterministic_output")
                 .does(this::replicas);
-cluster.help("5.0.0", HELP);
+        cluster.help("5.0.0", HELP);
         if (server.mode() == ServerMode.STANDALONE) {
             cluster.subcommands().forEach(sub -> sub.does(ServerMode.NO_CLUSTER));
         }

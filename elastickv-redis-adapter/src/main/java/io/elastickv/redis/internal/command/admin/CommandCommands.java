@@ -10,7 +10,6 @@ import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.key.ScanCommands;
 import io.elastickv.redis.internal.command.syntax.Ascii;
 import io.elastickv.redis.internal.command.syntax.CommandException;
-import io.elastickv.redis.internal.command.syntax.Help;
 import io.elastickv.redis.internal.command.syntax.KeySpec;
 import io.elastickv.redis.internal.glob.Glob;
 import io.elastickv.redis.internal.resp.Replies;
@@ -77,7 +76,7 @@ public final class CommandCommands {
                         "Extracts the keys and their access flags from a command.",
                         "command [arg [arg ...]]")
                 .does(call -> keys(call, true));
-command.help("5.0.0", HELP).categories("connection");
+        command.help("5.0.0", HELP).categories("connection");
     }
 
     private static CommandSpec sub(

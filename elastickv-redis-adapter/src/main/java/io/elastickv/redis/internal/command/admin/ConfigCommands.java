@@ -20,7 +20,6 @@ import io.elastickv.redis.internal.command.key.ScanCommands;
 import io.elastickv.redis.internal.command.syntax.Ascii;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.command.syntax.Databases;
-import io.elastickv.redis.internal.command.syntax.Help;
 import io.elastickv.redis.internal.glob.Glob;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
@@ -56,7 +55,8 @@ public final class ConfigCommands {
     }
 
     public void define(CommandTable table) {
-        CommandSpec config = table.container("config", "server", "2.0.0", "Shows this adapter's settings as Redis parameters.");
+        CommandSpec config =
+                table.container("config", "server", "2.0.0", "Shows this adapter's settings as Redis parameters.");
         sub(config, "get", -3, "2.0.0", "Returns the current values of parameters.", "parameter [parameter ...]")
                 .complexity("O(N) when N is the number of configuration parameters provided")
                 .alone()
@@ -80,7 +80,7 @@ public final class ConfigCommands {
                 });
         sub(config, "rewrite", 2, "2.8.0", "Always fails: there is no configuration file.", "")
                 .does(call -> call.reply(Reply.error("ERR The server is running without a config file")));
-config.help("5.0.0", HELP);
+        config.help("5.0.0", HELP);
     }
 
     private static CommandSpec sub(

@@ -4,7 +4,6 @@ import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.syntax.CommandException;
-import io.elastickv.redis.internal.command.syntax.Help;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.List;
@@ -21,8 +20,8 @@ public final class FunctionCommands {
 
     public static void define(CommandTable table) {
         table.refuse(NONE, "fcall", "fcall_ro", "function|load", "function|restore", "function|dump");
-        CommandSpec function =
-                table.container("function", "scripting", "7.0.0", "Manages functions, which this server does not support.");
+        CommandSpec function = table.container(
+                "function", "scripting", "7.0.0", "Manages functions, which this server does not support.");
         sub(
                         function,
                         "list",
@@ -45,7 +44,7 @@ public final class FunctionCommands {
         sub(function, "kill", 2, "noscript allow_busy", "7.0.0", "Fails: no function is running.", "")
                 .tips("request_policy:all_shards response_policy:one_succeeded")
                 .does(FunctionCommands::kill);
-function.help("7.0.0", FUNCTION_HELP).categories("scripting");
+        function.help("7.0.0", FUNCTION_HELP).categories("scripting");
     }
 
     private static final Reply NO_FUNCTIONS = Reply.map("LUA", Reply.map("libraries_count", 0, "functions_count", 0));
@@ -62,7 +61,6 @@ function.help("7.0.0", FUNCTION_HELP).categories("scripting");
             "STATS",
             "    Return the number of functions: 0.");
 
-
     private static CommandSpec sub(
             CommandSpec container, String name, int arity, String flags, String since, String summary, String syntax) {
         return container
@@ -73,13 +71,15 @@ function.help("7.0.0", FUNCTION_HELP).categories("scripting");
                 .doc(summary, syntax);
     }
 
-
     private static void flush(Call call) {
         if (call.size() > 3) {
             throw new CommandException("ERR unknown subcommand or wrong number of arguments for '"
                     + CommandTable.quoted(call.raw(1), Integer.MAX_VALUE) + "'. Try FUNCTION HELP.");
         }
-        if (call.size() == 3 && !call.is(2, "sync") && !call.is(2, "async")) { throw new CommandException("ERR FUNCTION FLUSH only supports SYNC|ASYNC option"); } call.reply(Replies.OK);
+        if (call.size() == 3 && !call.is(2, "sync") && !call.is(2, "async")) {
+            throw new CommandException("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
+        }
+        call.reply(Replies.OK);
     }
 
     private static void kill(Call call) {

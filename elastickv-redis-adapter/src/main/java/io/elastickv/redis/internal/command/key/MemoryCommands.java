@@ -7,7 +7,6 @@ import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.Strings;
 import io.elastickv.redis.internal.command.syntax.CommandException;
-import io.elastickv.redis.internal.command.syntax.Help;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.List;
@@ -41,7 +40,7 @@ public final class MemoryCommands {
                 .complexity("O(N) where N is the number of samples.")
                 .doc("Estimates the stored bytes of a key and its value.", "key [SAMPLES count]")
                 .runs(MemoryCommands::usage);
-memory.help("4.0.0", HELP);
+        memory.help("4.0.0", HELP);
     }
 
     private static Reply usage(Invocation in) {

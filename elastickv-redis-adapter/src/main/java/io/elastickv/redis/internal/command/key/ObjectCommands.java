@@ -9,7 +9,6 @@ import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.Strings;
 import io.elastickv.redis.internal.command.syntax.Ascii;
-import io.elastickv.redis.internal.command.syntax.Help;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.List;
@@ -45,7 +44,7 @@ public final class ObjectCommands {
                                         + " Please note that when switching between policies at runtime"
                                         + " LRU and LFU data will"
                                         + " take some time to adjust.")));
-object.help("6.2.0", HELP).categories("keyspace");
+        object.help("6.2.0", HELP).categories("keyspace");
     }
 
     private static final List<String> HELP = List.of(
