@@ -336,4 +336,18 @@ final class ArchitectureTest {
         }
         assertThat(marked).isEqualTo(packages);
     }
+
+    @Test
+    void theLifeOfANodeIsPure() {
+        String core = ".*\\.disposable\\.(LifecycleCore|Effect|RollCall)(\\$.*)?";
+        check(classes().that().haveNameMatching(core).should(readNoClockAndThrowNoDice()));
+        check(
+                noClasses()
+                        .that()
+                        .haveNameMatching(core)
+                        .should()
+                        .accessClassesThat()
+                        .haveNameMatching(
+                                "java\\.(io|nio|net|util\\.concurrent(?!\\.TimeUnit)).*|.*(Environment|Store|Context|LocalNode|Thread|Logger)"));
+    }
 }

@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
+import io.elastickv.embedded.internal.placement.driver.Actions;
 import io.elastickv.embedded.internal.placement.plan.HandOverRule;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import java.util.ArrayList;

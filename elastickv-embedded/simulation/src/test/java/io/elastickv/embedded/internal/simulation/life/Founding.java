@@ -42,7 +42,9 @@ enum Founding {
             life.pass(life.between(0, life.chance(4) ? 7 * SECOND : SECOND));
         }
         life.settle();
-        if (life.chance(2)) {
+        if (this == JOIN && life.chance(2)) {
+            foundByMistake(life);
+        } else if (life.chance(2)) {
             life.restart(life.instances.get(life.random.nextInt(1, VOLUMES)), false);
         } else {
             Episode.CRASH.run(life);
@@ -57,5 +59,15 @@ enum Founding {
         // Only the directories that disposable nodes have created follow the rule for two voters.
         Episode.ROLLOUT.run(life);
         life.settle();
+    }
+
+    /** Restarts the first node empty and cut off. The node founds a second cluster, which it must abandon later. */
+    private static void foundByMistake(Life life) {
+        Instance first = life.instances.get(0);
+        life.isolate(List.of(first));
+        Instance empty = life.restart(first, false);
+        empty.excused = true;
+        life.pass(3 * SECOND);
+        life.checks.failureIsAllowed = true;
     }
 }

@@ -43,7 +43,7 @@ final class Instance extends SimulatedProcess {
     /** Whether the node has told the application that it may need an operator. */
     boolean reportsOutage;
 
-    /** Whether the node continues a cluster whose loss was accepted, which ADR 0081 permits in one case. */
+    /** Whether the node serves a second cluster in one of the ways that the manual describes. */
     boolean excused;
 
     /** The files as they were when the process ended. */

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.simulation.process;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
+import io.elastickv.embedded.internal.common.OncePerInterval;
 import io.elastickv.embedded.internal.simulation.VirtualTime;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
 import io.elastickv.embedded.internal.transport.ChannelListener;
@@ -17,6 +18,7 @@ import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -63,6 +65,7 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
     private final ChannelConfig config;
     private final ChannelListener listener;
     private final long pingNanos;
+    private final OncePerInterval foreignReports = new OncePerInterval(Duration.ofSeconds(10));
     private final Map<Integer, RpcHandler> handlers = new HashMap<>();
     private final Map<PeerAddress, Link> links = new LinkedHashMap<>();
     private final Map<String, Link> byName = new HashMap<>();
@@ -178,6 +181,9 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
                 && !Arrays.equals(cluster, NO_CLUSTER)
                 && !Arrays.equals(sentCluster, NO_CLUSTER);
         Link link = linkTo(from.localAddress());
+        if (foreign && !closed && foreignReports.tryAcquire(time.now())) {
+            listener.foreignNodeSeen(link.address);
+        }
         if (closed || foreign || (from.closed && link.peer != from)) {
             return;
         }
