@@ -369,9 +369,8 @@ public final class Router implements Routes {
     }
 
     /**
-     * Asks all shards to discard the results that they keep to deduplicate this node's retries. Called when the node
-     * closes. Blocks until the shards have responded, which usually takes milliseconds, but at most for {@code nanos}
-     * nanoseconds.
+     * Ends this node's client sessions, so that the shards can free them. Each shard is tried for up to {@code nanos}.
+     * The future never completes if an event loop has ended.
      */
     public CompletableFuture<Void> leaveSessions(long nanos) {
         RouteTable routes = table;

@@ -396,7 +396,6 @@ public final class ShardClient implements EventLoop.Ticker {
 
     /** Fails all operations in progress. Must be called on the event loop. */
     void close(String reason) {
-        loop.assertInLoop();
         closed = true;
         for (ShardOperation operation : pending.all()) {
             if (operation.done) {

@@ -21,11 +21,6 @@ final class ClusterRecord {
     /** The end of the name of a final backup. */
     static final String FINAL_SUFFIX = "-final";
 
-    /**
-     * Stands in {@link #lost} for the earlier directories of members that have returned empty. No node has this name.
-     */
-    static final String REPLACED_DIRECTORIES = "@replaced";
-
     /** The start of a value of {@link #upload} that asks for a new backup. No stream has such a name. */
     private static final String BACKUP_DUE = "due-";
 

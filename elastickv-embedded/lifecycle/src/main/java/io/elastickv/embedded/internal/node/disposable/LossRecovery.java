@@ -45,7 +45,7 @@ final class LossRecovery {
             decided.retainAll(seen.lost);
             if (mayDecide(seen, view)) {
                 decide(seen, view, decided);
-            } else if (!decided.isEmpty() || seen.lost.contains(ClusterRecord.REPLACED_DIRECTORIES)) {
+            } else if (!decided.isEmpty() || seen.lost.containsAll(directories(view))) {
                 context.node().goOnWithout(decided);
             }
         } catch (ElastickvException e) {
@@ -66,6 +66,16 @@ final class LossRecovery {
                 && (record.accepted || (context.settings().acceptsLoss() && !silent.isEmpty()))
                 && record.members().stream()
                         .allMatch(one -> silent.contains(one) || view.isPresent(one.name(), one.id()));
+    }
+
+    /**
+     * Names the members' current directories. A decision gives up only the directories before these, so a member that
+     * returns empty once more needs a new decision.
+     */
+    private static List<String> directories(NodeView view) {
+        return view.members().entrySet().stream()
+                .map(member -> member.getKey() + "@" + member.getValue())
+                .toList();
     }
 
     private void decide(ClusterRecord seen, NodeView view, Set<String> decided) throws IOException {
@@ -96,7 +106,7 @@ final class LossRecovery {
                         + ClusterRecord.remainingCopy(record.backups));
             } else {
                 record.lost.addAll(lost);
-                record.lost.add(ClusterRecord.REPLACED_DIRECTORIES);
+                record.lost.addAll(directories(view));
                 record.recordLoss("the instances " + named + " are lost, and the cluster continues from the surviving"
                         + " replicas. Writes that only the lost instances had are missing");
             }

@@ -1,12 +1,15 @@
 package io.elastickv.embedded.internal.simulation.life;
 
-import java.util.function.Consumer;
-import java.util.function.Predicate;
+import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.LoggerContext;
 import io.elastickv.embedded.SeedCount;
+import io.elastickv.embedded.internal.node.EmbeddedNode;
+import io.elastickv.embedded.internal.node.NodeInspection;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -95,6 +98,27 @@ class LifeSimulationTest {
             added.end();
             life.settle();
             life.restart(added, true);
+        });
+    }
+
+    @Test
+    void anAcceptedLossDoesNotCoverASecondOne() {
+        assertSettles(life -> life.namesMachines && !life.acceptsLoss, 3, life -> {
+            life.allowLoss();
+            life.all().subList(1, 3).forEach(instance -> life.restart(instance, false));
+            life.pass(14 * SECOND);
+            life.hasOperator = false;
+            // The record keeps the decision, because no instance can write it any more.
+            life.awaitClosely(() -> life.database.number("losses") > 0
+                    && NodeInspection.leadsCatalog((EmbeddedNode) life.instances.get(0).node));
+            life.instances.forEach(instance -> instance.databaseFault = SimulatedDatabase.Fault.DOWN);
+            life.pass(20 * SECOND);
+            life.all().subList(1, 3).forEach(instance -> life.restart(instance, false));
+            life.pass(3 * SECOND);
+            life.heal();
+            life.pass(10 * SECOND);
+            assertThat(life.serving(life.all())).isZero();
+            life.allowLoss();
         });
     }
 
