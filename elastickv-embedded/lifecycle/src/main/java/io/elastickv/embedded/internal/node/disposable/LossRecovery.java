@@ -64,8 +64,14 @@ final class LossRecovery {
         return record.isRunning(view.cluster())
                 && rollCall.hasEnded(record)
                 && (record.accepted || (context.settings().acceptsLoss() && !silent.isEmpty()))
-                && record.members().stream()
-                        .allMatch(one -> silent.contains(one) || view.isPresent(one.name(), one.id()));
+                && record.members().stream().allMatch(one -> silent.contains(one) || isOnThisSide(one, view));
+    }
+
+    /** The status of a removed founder is ignored until it has joined again, so only its connection counts. */
+    private static boolean isOnThisSide(Instance other, NodeView view) {
+        return view.isPresent(other.name(), other.id())
+                || (!view.members().containsKey(other.name())
+                        && view.connected().contains(other.name()));
     }
 
     /**

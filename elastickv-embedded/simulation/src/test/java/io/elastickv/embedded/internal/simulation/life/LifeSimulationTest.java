@@ -122,6 +122,24 @@ class LifeSimulationTest {
         });
     }
 
+    @Test
+    void aRemovedFounderThatReturnsDoesNotBlockARecovery() {
+        assertSettles(life -> true, 4, life -> {
+            Instance founder = life.instances.stream()
+                    .filter(instance -> NodeInspection.catalog((EmbeddedNode) instance.node)
+                                    .nodes()
+                                    .get(instance.node.name())
+                                    .joinedMillis()
+                            == 0)
+                    .findFirst()
+                    .orElseThrow();
+            founder.setPaused(true);
+            life.pass(12 * SECOND);
+            life.allowLoss();
+            life.all().stream().filter(instance -> instance != founder).skip(1).forEach(Instance::end);
+        });
+    }
+
     /** Runs a script on two settled clusters with the wanted settings. */
     private static void assertSettles(Predicate<Life> wanted, int instances, Consumer<Life> script) {
         LongStream.range(0, 1_000)
