@@ -17,12 +17,13 @@ final class MeetingStores {
 
     record BuiltIn(MeetingStore store) implements MeetingPlace, MeetingStore.Holder {
         @Override
-        public Optional<Entry> read(String name) throws IOException {
-            return store.read(name).map(found -> new Entry(found.text(), found.version()));
+        public Optional<MeetingPlace.Entry> read(String name) throws IOException {
+            return store.read(name).map(found -> new MeetingPlace.Entry(found.text(), found.version()));
         }
 
         @Override
-        public boolean compareAndSet(String name, @Nullable Entry expected, String text) throws IOException {
+        public boolean compareAndSet(String name, MeetingPlace.@Nullable Entry expected, String text)
+                throws IOException {
             return store.compareAndSet(
                     name, expected == null ? null : new MeetingStore.Entry(expected.text(), expected.version()), text);
         }
@@ -55,12 +56,13 @@ final class MeetingStores {
 
     private record Custom(MeetingPlace place) implements MeetingStore {
         @Override
-        public Optional<Entry> read(String name) throws IOException {
-            return place.read(name).map(found -> new Entry(found.text(), found.version()));
+        public Optional<MeetingStore.Entry> read(String name) throws IOException {
+            return place.read(name).map(found -> new MeetingStore.Entry(found.text(), found.version()));
         }
 
         @Override
-        public boolean compareAndSet(String name, @Nullable Entry expected, String text) throws IOException {
+        public boolean compareAndSet(String name, MeetingStore.@Nullable Entry expected, String text)
+                throws IOException {
             return place.compareAndSet(
                     name, expected == null ? null : new MeetingPlace.Entry(expected.text(), expected.version()), text);
         }

@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import org.jgroups.stack.IpAddress;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -97,7 +98,7 @@ final class DiscoveredLinks {
 
     synchronized Discovered current() {
         List<IpAddress> silent = found.stream()
-                .filter(address -> !announced.containsKey(address))
+                .filter(Predicate.not(announced.keySet()::contains))
                 .toList();
         String gap = failure;
         if (gap == null && !silent.isEmpty()) {
@@ -201,6 +202,7 @@ final class DiscoveredLinks {
         link();
     }
 
+    @GuardedBy("this")
     private boolean isKnown(IpAddress address) {
         IpAddress node = announced.get(address);
         Link link = node == null ? null : links.at(node);
@@ -246,6 +248,7 @@ final class DiscoveredLinks {
         }
     }
 
+    @GuardedBy("this")
     private void link() {
         Set<IpAddress> wanted = new HashSet<>(announced.values());
         wanted.removeIf(context.tcp()::isSelf);

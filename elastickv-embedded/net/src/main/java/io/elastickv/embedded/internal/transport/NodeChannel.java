@@ -33,9 +33,7 @@ public interface NodeChannel extends AutoCloseable {
 
     /** Also reaches nodes whose names are not known yet. */
     interface AddressedRpc extends Rpc {
-        /**
-         * Like {@link #call(PeerAddress, int, EncodedMessage, long, RpcCallback)}, with a byte array as the payload.
-         */
+        /** Like {@link Rpc#call}, but sends the request to whichever node listens at the address. */
         void call(PeerAddress address, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
     }
 

@@ -195,7 +195,8 @@ public final class CatalogFollower implements CatalogMirror.Listener {
         ClusterLayout stored = membership.layout();
         if (before.nodes().equals(after.nodes())
                 && (stored == null
-                        || stored.members().stream().map(Member::name).allMatch(after.nodes()::containsKey))) {
+                        || stored.members().stream()
+                                .allMatch(member -> after.nodes().containsKey(member.name())))) {
             return;
         }
         List<Member> members =

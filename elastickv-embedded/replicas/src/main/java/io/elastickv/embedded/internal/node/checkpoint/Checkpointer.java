@@ -261,6 +261,7 @@ public final class Checkpointer {
         }
     }
 
+    @GuardedBy("this")
     private @Nullable CheckpointedReplica mostUrgent(Collection<CheckpointedReplica> all, Set<Integer> pressing) {
         long now = nanos.getAsLong();
         CheckpointedReplica best = null;
