@@ -1,9 +1,9 @@
 package io.elastickv.lua;
 
 import io.elastickv.lua.internal.redis.LuaScript;
-import io.elastickv.redis.internal.command.ScriptLimits;
 import io.elastickv.redis.internal.script.CompiledScript;
 import io.elastickv.redis.internal.script.ScriptEngine;
+import io.elastickv.redis.internal.script.ScriptLimits;
 
 /**
  * Runs the Lua scripts of the Redis adapter. The adapter finds this class through {@link java.util.ServiceLoader}, so

@@ -3,10 +3,10 @@ package io.elastickv.lua;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elastickv.redis.internal.command.ScriptLimits;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.script.CompiledScript;
+import io.elastickv.redis.internal.script.ScriptLimits;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HexFormat;

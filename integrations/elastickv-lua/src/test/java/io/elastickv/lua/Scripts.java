@@ -2,11 +2,11 @@ package io.elastickv.lua;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.elastickv.redis.internal.command.ScriptLimits;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import io.elastickv.redis.internal.script.CompiledScript;
 import io.elastickv.redis.internal.script.ScriptHost;
+import io.elastickv.redis.internal.script.ScriptLimits;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;

@@ -61,9 +61,6 @@ public interface Server {
     /** Returns the command timeout, which limits each store operation and each transaction. */
     Duration timeout();
 
-    /** Returns the limits of one run of a script. */
-    ScriptLimits scriptLimits();
-
     /** Returns the wall clock. */
     InstantSource clock();
 
@@ -131,4 +128,10 @@ public interface Server {
 
     /** Returns the counters that {@code INFO} reports. */
     Statistics statistics();
+
+    /** Returns how long a script may run. */
+    Duration scriptTime();
+
+    /** Returns how much memory a script may use. */
+    long scriptMemoryBytes();
 }

@@ -1,6 +1,5 @@
 package io.elastickv.redis.internal.script;
 
-import io.elastickv.redis.internal.command.ScriptLimits;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.List;
 

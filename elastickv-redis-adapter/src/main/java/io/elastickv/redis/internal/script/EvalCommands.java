@@ -9,7 +9,6 @@ import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Futures;
 import io.elastickv.redis.internal.command.Handler;
 import io.elastickv.redis.internal.command.Invocation;
-import io.elastickv.redis.internal.command.ScriptLimits;
 import io.elastickv.redis.internal.command.Server;
 import io.elastickv.redis.internal.command.syntax.Arguments;
 import io.elastickv.redis.internal.command.syntax.CommandException;
@@ -38,7 +37,7 @@ final class EvalCommands {
 
     EvalCommands(Server server, ScriptEngine engine, ScriptStore store) {
         this.server = server;
-        this.limits = server.scriptLimits();
+        this.limits = new ScriptLimits(server.scriptTime(), server.scriptMemoryBytes());
         this.store = store;
         this.cache = new ScriptCache(
                 engine, limits, Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 16));

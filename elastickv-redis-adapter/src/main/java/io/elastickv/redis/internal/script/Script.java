@@ -3,7 +3,6 @@ package io.elastickv.redis.internal.script;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.elastickv.redis.internal.command.Invocation;
-import io.elastickv.redis.internal.command.ScriptLimits;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;

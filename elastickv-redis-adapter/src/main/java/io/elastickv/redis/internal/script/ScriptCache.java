@@ -1,6 +1,5 @@
 package io.elastickv.redis.internal.script;
 
-import io.elastickv.redis.internal.command.ScriptLimits;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;

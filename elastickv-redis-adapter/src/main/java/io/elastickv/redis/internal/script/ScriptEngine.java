@@ -1,6 +1,5 @@
 package io.elastickv.redis.internal.script;
 
-import io.elastickv.redis.internal.command.ScriptLimits;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;

@@ -16,7 +16,6 @@ import io.elastickv.redis.internal.blocking.BlockingCall;
 import io.elastickv.redis.internal.command.ClientState;
 import io.elastickv.redis.internal.command.CommandRunner;
 import io.elastickv.redis.internal.command.CommandTable;
-import io.elastickv.redis.internal.command.ScriptLimits;
 import io.elastickv.redis.internal.command.Server;
 import io.elastickv.redis.internal.command.ServerMode;
 import io.elastickv.redis.internal.command.Statistics;
@@ -25,6 +24,7 @@ import io.elastickv.redis.internal.memory.ReplyMemory;
 import io.elastickv.redis.internal.memory.RequestMemory;
 import io.elastickv.redis.internal.resp.Reply;
 import io.elastickv.redis.internal.resp.RequestParser;
+import io.elastickv.redis.internal.script.ScriptLimits;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -358,8 +358,13 @@ public final class RedisServer implements Server, AutoCloseable {
     }
 
     @Override
-    public ScriptLimits scriptLimits() {
-        return config.scriptLimits();
+    public Duration scriptTime() {
+        return config.scriptLimits().time();
+    }
+
+    @Override
+    public long scriptMemoryBytes() {
+        return config.scriptLimits().memoryBytes();
     }
 
     @Override

@@ -18,11 +18,11 @@ import io.elastickv.lua.internal.vm.Meter;
 import io.elastickv.lua.internal.vm.Prototype;
 import io.elastickv.lua.internal.vm.Table;
 import io.elastickv.lua.internal.vm.Values;
-import io.elastickv.redis.internal.command.ScriptLimits;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.resp.Reply;
 import io.elastickv.redis.internal.script.CompiledScript;
 import io.elastickv.redis.internal.script.ScriptHost;
+import io.elastickv.redis.internal.script.ScriptLimits;
 import java.util.List;
 import java.util.Objects;
 

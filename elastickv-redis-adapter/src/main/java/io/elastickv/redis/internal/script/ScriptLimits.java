@@ -1,4 +1,4 @@
-package io.elastickv.redis.internal.command;
+package io.elastickv.redis.internal.script;
 
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import java.time.Duration;
