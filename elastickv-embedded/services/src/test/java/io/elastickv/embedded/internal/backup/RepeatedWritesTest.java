@@ -78,7 +78,7 @@ class RepeatedWritesTest {
             }
         });
         adder.start();
-        await().until(() -> underWay.size() == 256 && adder.getState() == Thread.State.WAITING);
+        await().until(() -> underWay.size() == 256 && adder.getState() == Thread.State.TIMED_WAITING);
         underWay.get(7).complete(0);
         await().until(() -> underWay.size() == 257);
         while (adder.isAlive() || underWay.stream().anyMatch(one -> !one.isDone())) {
@@ -104,7 +104,7 @@ class RepeatedWritesTest {
             }
         });
         adder.start();
-        await().until(() -> underWay.size() == 1 && adder.getState() == Thread.State.WAITING);
+        await().until(() -> underWay.size() == 1 && adder.getState() == Thread.State.TIMED_WAITING);
         underWay.get(0).complete(0);
         await().until(() -> underWay.size() == 2);
         underWay.get(1).complete(0);

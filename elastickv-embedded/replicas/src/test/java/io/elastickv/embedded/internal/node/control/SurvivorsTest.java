@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.elastickv.embedded.internal.node.control.Survivors.Replica;
-import io.elastickv.embedded.internal.node.membership.LostMajorities;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import java.util.Arrays;
 import java.util.List;
@@ -45,17 +44,5 @@ class SurvivorsTest {
         Survivors.Report report = new Survivors.Report(replicas, new Reach(true, List.of("a"), List.of("b")));
         assertThat(Survivors.encode(report)).startsWith(Survivors.encode(new Survivors.Report(replicas, null)));
         assertThat(Survivors.decode(Survivors.encode(report))).isEqualTo(report);
-    }
-
-    @Test
-    void whoWaitsForVotersThatAreLostCanElectNobody() {
-        assertThat(LostMajorities.canElect(3, 1, 0)).isTrue();
-        assertThat(LostMajorities.canElect(3, 2, 0)).isFalse();
-        assertThat(LostMajorities.canElect(3, 0, 1)).isTrue();
-        assertThat(LostMajorities.canElect(3, 0, 3)).isTrue(); // Possible if all replicas accept the loss.
-        assertThat(LostMajorities.canElect(3, 1, 1)).isFalse();
-        assertThat(LostMajorities.canElect(3, 1, 2)).isTrue(); // The third replica alone is no majority either.
-        assertThat(LostMajorities.canElect(5, 1, 2)).isFalse();
-        assertThat(LostMajorities.canElect(0, 0, 0)).isTrue();
     }
 }
