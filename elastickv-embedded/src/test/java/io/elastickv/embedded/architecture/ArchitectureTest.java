@@ -201,6 +201,8 @@ final class ArchitectureTest {
     void nothingInternalShowsInThePublicFace() {
         check(classes()
                 .that(resideInAPackage(BASE))
+                .and()
+                .arePublic()
                 .should(new ArchCondition<>("have public methods of JDK and API types only") {
                     @Override
                     public void check(JavaClass type, ConditionEvents events) {
