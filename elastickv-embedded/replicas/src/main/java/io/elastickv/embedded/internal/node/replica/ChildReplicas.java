@@ -76,7 +76,8 @@ final class ChildReplicas {
      */
     boolean leadsTermOf(int shard, long index) {
         ShardHost host = hosts.get(shard);
-        return host != null && host.group().leadsTermOf(index);
+        // A replica that is being reopened replays its splits on another thread, and leads nothing.
+        return host != null && host.loop().inLoop() && host.group().leadsTermOf(index);
     }
 
     /**
