@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -17,7 +18,6 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Predicate;
 import org.jgroups.stack.IpAddress;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -97,9 +97,8 @@ final class DiscoveredLinks {
     }
 
     synchronized Discovered current() {
-        List<IpAddress> silent = found.stream()
-                .filter(Predicate.not(announced.keySet()::contains))
-                .toList();
+        List<IpAddress> silent = new ArrayList<>(found);
+        silent.removeAll(announced.keySet());
         String gap = failure;
         if (gap == null && !silent.isEmpty()) {
             gap = "no answer from " + silent;
