@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.NodeNames;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.engine.BatchingRpc;
@@ -45,6 +46,7 @@ import io.elastickv.embedded.internal.raft.log.LogException;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.raft.log.NodeLogStats;
+import io.elastickv.embedded.internal.raft.log.SyncMode;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.tls.TlsPolicy;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
@@ -84,6 +86,7 @@ final class EngineSeamTest {
             ReadIndex.class,
             ReplicatedState.class,
             SingleShardNode.class,
+            Environment.class,
             SnapshotPoint.class,
             // The log and the data directory
             CheckedText.class,
@@ -99,6 +102,7 @@ final class EngineSeamTest {
             NodeLog.class,
             NodeLogOptions.class,
             NodeLogStats.class,
+            SyncMode.class,
             TermRun.class,
             // Requests between nodes, and the handshake with TLS
             Announcement.class,

@@ -7,6 +7,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.ImportMode;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.StorageEngine;
+import io.elastickv.embedded.internal.shared.JdkTimer;
 import java.io.File;
 import java.lang.ref.WeakReference;
 import java.net.URL;
@@ -104,7 +105,8 @@ final class RedeployIT {
                     cluster.node(node).backups().exportTo(backup, patience);
                     cluster.node(node).backups().importFrom(backup, ImportMode.OVER_EXISTING, patience);
                 }
-                // An import uses the JDK's timer in the same way, but only after a failed write.
+                // The adapters use the JDK's timer in this way.
+                JdkTimer.start();
                 new CompletableFuture<>()
                         .completeOnTimeout(true, 1, TimeUnit.MILLISECONDS)
                         .join();
