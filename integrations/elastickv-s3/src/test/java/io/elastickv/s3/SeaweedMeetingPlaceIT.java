@@ -50,6 +50,12 @@ final class SeaweedMeetingPlaceIT extends MeetingPlaceContract {
         }
     }
 
+    /** SeaweedFS retries a contended lock every 2 s, so a third writer can exceed the request timeout of 4 s. */
+    @Override
+    protected int contenders() {
+        return 2;
+    }
+
     @Override
     protected MeetingPlace open() {
         return S3MeetingPlace.of(client, BUCKET, prefix);

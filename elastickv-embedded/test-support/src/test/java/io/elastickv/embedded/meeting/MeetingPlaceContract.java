@@ -92,7 +92,12 @@ public abstract class MeetingPlaceContract {
         assertOneWinnerPerRound(this::open);
     }
 
-    protected static void assertOneWinnerPerRound(Callable<MeetingPlace> opener) throws Exception {
+    /** Returns how many instances write in each round of {@link #assertOneWinnerPerRound}. */
+    protected int contenders() {
+        return INSTANCES;
+    }
+
+    protected void assertOneWinnerPerRound(Callable<MeetingPlace> opener) throws Exception {
         List<MeetingPlace> places = new ArrayList<>();
         for (int i = 0; i < INSTANCES; i++) {
             places.add(opener.call());
@@ -101,7 +106,8 @@ public abstract class MeetingPlaceContract {
         for (int round = 0; round < 15; round++) {
             Entry expected = current;
             String prefix = "round " + round + " by ";
-            List<Boolean> results = atOnce(i -> places.get(i).compareAndSet("cluster", expected, prefix + i));
+            List<Boolean> results =
+                    atOnce(i -> i < contenders() && places.get(i).compareAndSet("cluster", expected, prefix + i));
 
             assertThat(results).as("round %d", round).containsOnlyOnce(true);
             current = places.get(round % INSTANCES).read("cluster").orElseThrow();
