@@ -8,39 +8,35 @@ import io.elastickv.benchmarks.measure.ThreadLoad;
 import io.elastickv.benchmarks.measure.Workload;
 import io.elastickv.samples.LocalCluster;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 
-/** Measures one store in a separate JVM on behalf of {@link PeersMain}. */
+/** Measures one store in a separate JVM on behalf of {@link ContenderProcess}. */
 final class ContenderMain {
 
     private static final int KEYS = 100_000;
     private static final int VALUE_BYTES = 100;
-    private static final int RISE_SECONDS = 3;
 
     private final Contender store;
     private final byte[][] keys = new byte[KEYS][];
     private final byte[] value = Workload.value(0, VALUE_BYTES).toByteArray();
-    private final List<String> results = new ArrayList<>();
 
     private ContenderMain(Contender store) {
         this.store = store;
         Arrays.setAll(keys, i -> Workload.key(i).toByteArray());
     }
 
-    /**
-     * Runs the measurement. The arguments are the store, the directory, the warm-up seconds and the seconds per
-     * measurement.
-     */
+    /** Serves the requests of {@link ContenderProcess}. The arguments are the store and the directory. */
     public static void main(String[] args) {
         ChildJvm.serve(() -> {
             ContenderMain main = new ContenderMain(start(PeersMain.Store.valueOf(args[0]), Path.of(args[1])));
-            return request -> main.run(Integer.parseInt(args[2]), Integer.parseInt(args[3]));
+            main.fill();
+            return request -> main.measure(
+                    main.load(request[0].equals("put"), Integer.parseInt(request[1])),
+                    Long.parseLong(request[2]),
+                    Long.parseLong(request[3]));
         });
     }
 
@@ -51,22 +47,6 @@ final class ContenderMain {
             case RHEAKV -> new RheaKvContender(LocalCluster.freePorts(3), directory);
             case HAZELCAST -> new HazelcastContender(LocalCluster.freePorts(3));
         };
-    }
-
-    /**
-     * Returns the results, separated by semicolons. Each result has the name of a load, its operations per second and
-     * the CPU microseconds per operation, separated by tabs.
-     */
-    private String run(int warmup, int seconds) throws InterruptedException {
-        requireNoFailures(ClosedLoop.complete(KEYS, 256, index -> store.put(pick(3), keys[(int) index], value)));
-        measure("1 put", new ThreadLoad(1, thread -> putAndWait()), warmup / 2, seconds);
-        measure("64 puts after 1", inFlight(64, this::put), RISE_SECONDS, seconds);
-        measure("64 puts", inFlight(64, this::put), warmup / 2, seconds);
-        measure("256 puts", inFlight(256, this::put), 1, seconds);
-        measure("1 get", new ThreadLoad(1, thread -> getAndWait()), warmup / 5, seconds);
-        measure("64 gets", inFlight(64, this::get), warmup / 5, seconds);
-        measure("256 gets", inFlight(256, this::get), 1, seconds);
-        return String.join(";", results);
     }
 
     private static int pick(int bound) {
@@ -95,21 +75,28 @@ final class ContenderMain {
         }
     }
 
-    private static Load inFlight(int count, Supplier<CompletableFuture<?>> operation) {
-        return new ClosedLoop(index -> operation.get(), count);
+    private void fill() throws InterruptedException {
+        requireNoFailures(ClosedLoop.complete(KEYS, 256, index -> store.put(pick(3), keys[(int) index], value)));
     }
 
-    private void measure(String name, Load load, int warmup, int seconds) throws InterruptedException {
-        TimeUnit.SECONDS.sleep(warmup);
+    /** Starts a load. A single request at a time uses the store's blocking API. */
+    private Load load(boolean puts, int inFlight) {
+        return inFlight == 1
+                ? new ThreadLoad(1, puts ? thread -> putAndWait() : thread -> getAndWait())
+                : new ClosedLoop(puts ? index -> put() : index -> get(), inFlight);
+    }
+
+    private String measure(Load load, long warmupMillis, long millis) throws InterruptedException {
+        TimeUnit.MILLISECONDS.sleep(warmupMillis);
         long before = load.succeeded();
         long cpuBefore = ProcessUsage.cpuNanos();
         long began = System.nanoTime();
-        TimeUnit.SECONDS.sleep(seconds);
+        TimeUnit.MILLISECONDS.sleep(millis);
         double count = (double) (load.succeeded() - before);
         double rate = count * 1e9 / (System.nanoTime() - began);
         double cpuMicros = (ProcessUsage.cpuNanos() - cpuBefore) / 1e3 / count;
-        results.add(name + "\t" + rate + "\t" + cpuMicros);
         requireNoFailures(load.stopAndCountFailed());
+        return rate + " " + cpuMicros;
     }
 
     private static void requireNoFailures(long failed) {

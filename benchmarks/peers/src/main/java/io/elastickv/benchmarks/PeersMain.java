@@ -1,15 +1,12 @@
 package io.elastickv.benchmarks;
 
-import io.elastickv.benchmarks.cluster.ChildJvm;
 import io.elastickv.benchmarks.cluster.Workspace;
 import io.elastickv.benchmarks.measure.Samples;
 import io.elastickv.samples.Plot;
 import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;
-import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -26,7 +23,7 @@ import picocli.CommandLine.Option;
         name = "elastickv-peers",
         mixinStandardHelpOptions = true,
         showDefaultValues = true,
-        subcommands = {FootprintCommand.class, DiskCommand.class},
+        subcommands = {FootprintCommand.class, DiskCommand.class, BuildsCommand.class},
         description = "Compares Elastickv with other embeddable stores, using puts and gets of 100 bytes "
                 + "through a random one of three nodes.")
 public final class PeersMain implements Callable<Integer> {
@@ -150,20 +147,23 @@ public final class PeersMain implements Callable<Integer> {
     }
 
     private void measure(Store store, Path directory) {
-        List<String> options = new ArrayList<>(JVM_OPTIONS);
-        options.addAll(List.of("-Xms1g", "-Xmx1g", "-XX:+AlwaysPreTouch", "-XX:+UseG1GC"));
-        options.add("-Duser.home=" + directory); // RheaKV writes logs to the home directory.
-        String classPath = release.classPath(store == Store.RELEASE);
-        List<String> command =
-                ChildJvm.command(options, classPath, ContenderMain.class, store, directory, warmup, seconds);
-        try (ChildJvm child = ChildJvm.start(store.title, command, Redirect.INHERIT)) {
-            for (String line : child.ask("measure").split(";")) {
-                String[] fields = line.split("\t");
-                Figures figures = byLoad.computeIfAbsent(fields[0], load -> new LinkedHashMap<>())
-                        .computeIfAbsent(store, unseen -> new Figures(new Samples(), new Samples()));
-                figures.perSecond().add(Double.parseDouble(fields[1]));
-                figures.cpuMicros().add(Double.parseDouble(fields[2]));
-            }
+        long warmupMillis = warmup * 1_000L;
+        long millis = seconds * 1_000L;
+        try (var process = new ContenderProcess(store, release.classPath(store == Store.RELEASE), directory)) {
+            add("1 put", store, process.measure("put", 1, warmupMillis / 2, millis));
+            add("64 puts after 1", store, process.measure("put", 64, 3_000, millis));
+            add("64 puts", store, process.measure("put", 64, warmupMillis / 2, millis));
+            add("256 puts", store, process.measure("put", 256, 1_000, millis));
+            add("1 get", store, process.measure("get", 1, warmupMillis / 5, millis));
+            add("64 gets", store, process.measure("get", 64, warmupMillis / 5, millis));
+            add("256 gets", store, process.measure("get", 256, 1_000, millis));
         }
+    }
+
+    private void add(String load, Store store, ContenderProcess.Result result) {
+        Figures figures = byLoad.computeIfAbsent(load, unseen -> new LinkedHashMap<>())
+                .computeIfAbsent(store, unseen -> new Figures(new Samples(), new Samples()));
+        figures.perSecond().add(result.perSecond());
+        figures.cpuMicros().add(result.cpuMicros());
     }
 }

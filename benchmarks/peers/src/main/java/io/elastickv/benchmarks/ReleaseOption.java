@@ -36,10 +36,13 @@ final class ReleaseOption {
 
     /** Returns the class path of a JVM that runs this build or the other build. */
     String classPath(boolean other) {
+        return classPathWith(other ? jars : List.of());
+    }
+
+    /** Returns a class path on which the given jars replace the classes of this build. */
+    static String classPathWith(List<Path> jars) {
         StringBuilder path = new StringBuilder();
-        if (other) {
-            jars.forEach(jar -> path.append(jar).append(File.pathSeparator));
-        }
+        jars.forEach(jar -> path.append(jar).append(File.pathSeparator));
         return path + System.getProperty("java.class.path");
     }
 }
