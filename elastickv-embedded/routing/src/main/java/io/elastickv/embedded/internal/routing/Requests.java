@@ -139,7 +139,9 @@ public final class Requests {
     }
 
     private static boolean usesHiddenKey(Command command) {
-        return Footprint.of(command).keys().keySet().stream().anyMatch(key -> HiddenKeys.isHidden(key.bytes));
+        return command instanceof Command.Step step
+                ? HiddenKeys.isHidden(step.key())
+                : Footprint.of(command).keys().keySet().stream().anyMatch(key -> HiddenKeys.isHidden(key.bytes));
     }
 
     /** Like {@link #write}, but the result may be {@link CommandResult.Blocked}. */
