@@ -17,6 +17,8 @@ import io.elastickv.benchmarks.storage.StorageCommand;
 import io.elastickv.benchmarks.storage.StorageLimitsCommand;
 import io.elastickv.benchmarks.storage.StorageLimitsRun;
 import io.elastickv.benchmarks.storage.StorageRow;
+import io.elastickv.embedded.Durability;
+import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.LoadSpreading;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.Tls;
@@ -63,6 +65,7 @@ import picocli.CommandLine.TypeConversionException;
                 + "--tls, --services, --contention or --against.")
 public final class BenchmarkMain implements Callable<Integer> {
 
+    private static final long LOG_LIMIT_BYTES = 512L << 20;
     private static final int MAX_OUTSTANDING = 65_536;
     private static final int CONTENTION_ROUNDS = 3;
     private static final int CONTENTION_SECONDS = 2;
@@ -145,6 +148,15 @@ public final class BenchmarkMain implements Callable<Integer> {
     @Option(names = "--shards", paramLabel = "N", description = "The number of shards.")
     private int shards = 8;
 
+    @Option(names = "--durability", paramLabel = "fsync|memory", description = "Whether a write waits for the disk.")
+    private Durability durability = Durability.FSYNC;
+
+    @Option(names = "--loops", paramLabel = "N", description = "The number of event loops per node.")
+    private @Nullable Integer loops;
+
+    @Option(names = "--checkpoint-bytes", paramLabel = "N", description = "The log size that triggers a checkpoint.")
+    private @Nullable Long checkpointBytes;
+
     @Mixin
     private Workspace workspace = new Workspace();
 
@@ -159,6 +171,7 @@ public final class BenchmarkMain implements Callable<Integer> {
     static CommandLine commandLine(BenchmarkMain command) {
         return new CommandLine(command)
                 .registerConverter(ContentionRun.Part.class, choice(ContentionRun.Part.class))
+                .registerConverter(Durability.class, choice(Durability.class))
                 .registerConverter(LoadSpreading.class, choice(LoadSpreading.class))
                 .registerConverter(StorageEngine.class, choice(StorageEngine.class))
                 .registerConverter(StorageRow.class, choice(StorageRow.class))
@@ -202,12 +215,24 @@ public final class BenchmarkMain implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(), "--idle, --tls, --services, --contention, --against: choose one of them");
         }
+        if (against != null && (loops != null || checkpointBytes != null)) {
+            throw new ParameterException(spec.commandLine(), "--against: leave out --loops and --checkpoint-bytes");
+        }
         ProcessUsage.printMachine();
-        BenchmarkCluster.Settings settings = new BenchmarkCluster.Settings(shards, storage);
-        System.out.printf(Locale.ROOT, "3 nodes, %d shards, %s, %d B values%n", shards, storage, valueBytes);
+        BenchmarkCluster.Settings settings =
+                new BenchmarkCluster.Settings(shards, storage, durability, this::customize, null);
+        System.out.printf(
+                Locale.ROOT, "3 nodes, %d shards, %s, %s, %d B values%n", shards, durability, storage, valueBytes);
         try (TemporaryDirectory directory = workspace.create()) {
             return run(settings, directory.path()) == 0 ? 0 : 1;
         }
+    }
+
+    private Elastickv customize(Elastickv builder) {
+        if (loops != null) {
+            builder.eventLoops(loops);
+        }
+        return checkpointBytes == null ? builder : builder.checkpoints(checkpointBytes, LOG_LIMIT_BYTES);
     }
 
     /** Runs the selected benchmark and returns the number of failed operations. */
@@ -226,7 +251,8 @@ public final class BenchmarkMain implements Callable<Integer> {
         ComparisonRun comparison = new ComparisonRun(turns, keys, valueBytes, load);
         if (tls) {
             Tls secret = Tls.sharedSecret(UUID.randomUUID().toString());
-            BenchmarkCluster.Settings encrypted = settings.with(builder -> builder.tls(secret));
+            BenchmarkCluster.Settings encrypted =
+                    settings.with(builder -> customize(builder).tls(secret));
             return comparison.run("with TLS and without", encrypted, settings, directory);
         }
         if (against != null) {

@@ -62,6 +62,9 @@ final class RedisCommand implements Callable<Integer> {
                     + "compiler is almost idle.")
     private int warmupPasses = 15;
 
+    @Option(names = "--unordered", description = "Starts the adapters with orderAcrossKeys(false).")
+    private boolean unordered;
+
     @Mixin
     private Workspace workspace = new Workspace();
 
@@ -80,6 +83,7 @@ final class RedisCommand implements Callable<Integer> {
                 cluster.nodes()
                         .forEach(node -> adapters.add(RedisAdapter.builder(node)
                                 .bind("127.0.0.1", 0)
+                                .orderAcrossKeys(!unordered)
                                 .timeout(Duration.ofSeconds(60))
                                 .start()));
                 measure(new RedisPort(adapters.get(0).address().getPort()), directory.path());

@@ -95,6 +95,15 @@ class BenchmarkIT {
                 .contains("one slot of 4,700 keys", "after one overwrite", "Merging one slot", "Restart after");
     }
 
+    @Test
+    void theOptionsOfTheNodesApplyToARun() {
+        tableRows(
+                "--durability memory --loops 2 --checkpoint-bytes 1000000 --keys 100 --ops put --via random --outstanding 8 --warmup 0 --seconds 1");
+
+        assertThat(tableRows("storage-limits --storage heap --scenarios delete --percent 1 --settle 0"))
+                .anyMatch(row -> row.contains("Live heap"));
+    }
+
     /** Runs a command and returns the rows of its table without the header. */
     private List<String> tableRows(String command) {
         StringWriter out = new StringWriter();

@@ -3,6 +3,7 @@ package io.elastickv.benchmarks.cluster;
 import io.elastickv.api.AsyncKeyValueStore;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.embedded.Durability;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.samples.LocalCluster;
@@ -28,18 +29,19 @@ public final class BenchmarkCluster implements AutoCloseable {
     public record Settings(
             int shards,
             StorageEngine storage,
+            Durability durability,
             UnaryOperator<Elastickv> customization,
             @Nullable OtherBuild build) {
         public Settings(int shards, StorageEngine storage) {
-            this(shards, storage, UnaryOperator.identity(), null);
+            this(shards, storage, Durability.FSYNC, UnaryOperator.identity(), null);
         }
 
         public Settings with(UnaryOperator<Elastickv> changes) {
-            return new Settings(shards, storage, changes, build);
+            return new Settings(shards, storage, durability, changes, build);
         }
 
         public Settings with(OtherBuild other) {
-            return new Settings(shards, storage, customization, other);
+            return new Settings(shards, storage, durability, customization, other);
         }
 
         private ElastickvNode start(LocalCluster.Member member) {
@@ -47,7 +49,7 @@ public final class BenchmarkCluster implements AutoCloseable {
                 return build.start(member, this);
             }
             return customization
-                    .apply(member.builder().shards(shards).storage(storage))
+                    .apply(member.builder().shards(shards).storage(storage).durability(durability))
                     .start();
         }
     }

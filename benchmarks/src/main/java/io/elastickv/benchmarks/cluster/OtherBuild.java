@@ -2,7 +2,6 @@ package io.elastickv.benchmarks.cluster;
 
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.Elastickv;
-import io.elastickv.embedded.StorageEngine;
 import io.elastickv.samples.LocalCluster;
 import java.io.IOException;
 import java.net.URL;
@@ -42,14 +41,20 @@ public final class OtherBuild extends URLClassLoader {
                     .invoke(builder, (Object) member.contacts().toArray(String[]::new));
             type.getMethod("dataDirectory", Path.class).invoke(builder, member.directory());
             type.getMethod("shards", int.class).invoke(builder, settings.shards());
-            Class<?> storage = loadClass(StorageEngine.class.getName());
-            type.getMethod("storage", storage)
-                    .invoke(builder, storage.getField(settings.storage().name()).get(null));
+            set(builder, "storage", settings.storage());
+            set(builder, "durability", settings.durability());
             return (ElastickvNode) type.getMethod("start").invoke(builder);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("no node of " + getURLs()[0] + " can be started", e);
         } finally {
             thread.setContextClassLoader(before);
         }
+    }
+
+    private void set(Object builder, String setting, Enum<?> value) throws ReflectiveOperationException {
+        Class<?> type = loadClass(value.getDeclaringClass().getName());
+        builder.getClass()
+                .getMethod(setting, type)
+                .invoke(builder, type.getField(value.name()).get(null));
     }
 }

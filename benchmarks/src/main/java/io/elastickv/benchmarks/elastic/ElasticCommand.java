@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Visibility;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -40,6 +41,7 @@ public final class ElasticCommand implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "SCENARIO",
+            showDefaultValue = Visibility.NEVER,
             description = "The scenario. hot-shard sends all load to one shard of a five-node cluster. "
                     + "moving-hot-spot sends all load to slots that change regularly, first with automation off "
                     + "and then with automation on. join adds a fourth node to three busy nodes. speedup "
@@ -72,10 +74,17 @@ public final class ElasticCommand implements Callable<Integer> {
 
     @Option(
             names = "--sizes",
+            showDefaultValue = Visibility.NEVER,
             paramLabel = "N",
             split = ",",
-            description = "For speedup: the numbers of nodes to compare.")
-    private List<Integer> sizes = List.of(3, 6);
+            description = "For speedup: the numbers of nodes to compare. Default: --nodes and twice as many")
+    private List<Integer> sizes = List.of();
+
+    @Option(names = "--nodes", paramLabel = "N", description = "For speedup: the size of the smaller cluster.")
+    private int nodes = 3;
+
+    @Option(names = "--rate", paramLabel = "N", description = "For hot-shard: the maximum operations per second.")
+    private double rate = Double.POSITIVE_INFINITY;
 
     @Option(
             names = "--proportional",
@@ -144,6 +153,8 @@ public final class ElasticCommand implements Callable<Integer> {
     private void validate() {
         requireAtLeast(0, "--warm", warm);
         requireAtLeast(1, "--rounds", rounds);
+        requireAtLeast(1, "--nodes", nodes);
+        requireAtLeast(1, "--rate", (int) Math.ceil(rate));
         if (quotaPercent != 0 && (quotaPercent < 0 || quotaPercent * quotaMillis < 100 || quotaMillis > 1_000)) {
             throw new ParameterException(
                     spec.commandLine(),
@@ -177,6 +188,7 @@ public final class ElasticCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         validate();
+        sizes = sizes.isEmpty() ? List.of(nodes, 2 * nodes) : sizes;
         ProcessUsage.printMachine();
         Duration window = Duration.ofSeconds(seconds);
         Duration settling = settle != null ? Duration.ofSeconds(settle) : window.dividedBy(2);
@@ -188,7 +200,7 @@ public final class ElasticCommand implements Callable<Integer> {
                     spreading, quota, load, Duration.ofSeconds(warm), window, timeline -> timeline.drawOn(charts));
             long failed = switch (run) {
                 case HOT_SHARD ->
-                    new HotShardRun(setup, most, keysCount, Duration.ofSeconds(settle != null ? settle : 30))
+                    new HotShardRun(setup, rate, most, keysCount, Duration.ofSeconds(settle != null ? settle : 30))
                             .run(directory, keys);
                 case MOVING_HOT_SPOT ->
                     new MovingHotSpotRun(

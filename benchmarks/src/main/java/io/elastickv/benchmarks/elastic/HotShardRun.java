@@ -21,7 +21,7 @@ import java.util.function.LongToIntFunction;
  * @param settling the time allowed for JIT compilation after the rebalancing, because a process that becomes a leader
  *     runs code that it has not run before
  */
-public record HotShardRun(ElasticSetup setup, int mostSeconds, int keysCount, Duration settling) {
+public record HotShardRun(ElasticSetup setup, double mostPerSecond, int mostSeconds, int keysCount, Duration settling) {
 
     /** The key distributions to run. */
     public enum Keys {
@@ -64,7 +64,7 @@ public record HotShardRun(ElasticSetup setup, int mostSeconds, int keysCount, Du
             long failed = load.fill();
             setup.quota().limit(cluster.pids());
             System.out.printf("== %s: 5 nodes, %d in flight, all in shard %d%n", name, outstanding, hot.id());
-            ClosedLoop loop = new ClosedLoop(load::start, outstanding);
+            ClosedLoop loop = new ClosedLoop(load::start, outstanding, Long.MAX_VALUE, mostPerSecond);
             Thread.sleep(5_000); // Warm up.
             loop.measure();
             ElasticWatch watch = new ElasticWatch(view, loop);

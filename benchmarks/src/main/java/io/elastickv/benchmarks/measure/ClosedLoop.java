@@ -33,6 +33,8 @@ public final class ClosedLoop implements Load {
 
     private final Operation operation;
     private final long mostOperations;
+    private final double nanosBetween;
+    private final long beganNanos = System.nanoTime();
     private final AtomicLong started = new AtomicLong();
     private final LongAdder succeeded = new LongAdder();
     private final LongAdder failed = new LongAdder();
@@ -49,6 +51,12 @@ public final class ClosedLoop implements Load {
 
     /** Immediately starts {@code outstanding} operations. The loop starts at most {@code mostOperations} in total. */
     public ClosedLoop(Operation operation, int outstanding, long mostOperations) {
+        this(operation, outstanding, mostOperations, Double.POSITIVE_INFINITY);
+    }
+
+    /** Starts a loop with a limited rate. An operation's latency then counts from its scheduled start. */
+    public ClosedLoop(Operation operation, int outstanding, long mostOperations, double mostPerSecond) {
+        this.nanosBetween = 1e9 / mostPerSecond;
         this.operation = operation;
         this.mostOperations = mostOperations;
         this.lanes = new CountDownLatch(outstanding);
@@ -160,7 +168,16 @@ public final class ClosedLoop implements Load {
                 lanes.countDown();
                 return;
             }
-            long startNanos = System.nanoTime();
+            if (nanosBetween == 0) {
+                send(index, System.nanoTime());
+            } else {
+                long dueNanos = beganNanos + (long) (index * nanosBetween);
+                CompletableFuture.delayedExecutor(dueNanos - System.nanoTime(), TimeUnit.NANOSECONDS, Runnable::run)
+                        .execute(() -> send(index, dueNanos));
+            }
+        }
+
+        private void send(long index, long startNanos) {
             CompletableFuture<?> future;
             try {
                 future = operation.start(index);

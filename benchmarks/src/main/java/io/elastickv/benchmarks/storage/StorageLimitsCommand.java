@@ -3,6 +3,7 @@ package io.elastickv.benchmarks.storage;
 import io.elastickv.benchmarks.cluster.Workspace;
 import io.elastickv.benchmarks.measure.MarkdownTable;
 import io.elastickv.benchmarks.measure.OptionLimits;
+import io.elastickv.embedded.StorageEngine;
 import io.elastickv.samples.TemporaryDirectory;
 import java.io.IOException;
 import java.util.List;
@@ -16,7 +17,7 @@ import picocli.CommandLine.Spec;
 /** Prints how storage behaves with large slots, large values and large deletions. */
 @Command(
         name = "storage-limits",
-        description = "Measures off-heap storage with large slots, large values and large deletions. Each scenario "
+        description = "Measures storage with large slots, large values and large deletions. Each scenario "
                 + "runs as one node in a new JVM.")
 public final class StorageLimitsCommand implements Callable<Integer> {
 
@@ -40,6 +41,9 @@ public final class StorageLimitsCommand implements Callable<Integer> {
                     + "'large-values' scenario waits a quarter of this time after writing its values.")
     private int settleSeconds = 40;
 
+    @Option(names = "--storage", paramLabel = "off-heap|heap", description = "Where values are kept.")
+    private StorageEngine storage = StorageEngine.OFF_HEAP;
+
     @Mixin
     private Workspace workspace = new Workspace();
 
@@ -50,7 +54,7 @@ public final class StorageLimitsCommand implements Callable<Integer> {
         MarkdownTable table = new MarkdownTable(spec.commandLine().getOut(), 1, List.of("Measurement", "Result"));
         for (StorageLimitsRun.Scenario scenario : scenarios) {
             try (TemporaryDirectory directory = workspace.create()) {
-                StorageLimitsRun.fork(scenario, percent, settleSeconds, directory.path())
+                StorageLimitsRun.fork(scenario, storage, percent, settleSeconds, directory.path())
                         .forEach((title, figure) -> table.row(List.of(title, MarkdownTable.number(figure))));
             }
         }

@@ -36,29 +36,34 @@ public final class StorageLimitsRun {
     private static final int SLOT = KeySlot.of(Workload.PARTITION);
     private static final int PAGING_ROUNDS = 5;
 
+    private final StorageEngine engine;
     private final int percent;
     private final Duration settle;
     private final Map<String, Double> figures = new LinkedHashMap<>();
 
-    private StorageLimitsRun(int percent, Duration settle) {
+    private StorageLimitsRun(StorageEngine engine, int percent, Duration settle) {
+        this.engine = engine;
         this.percent = percent;
         this.settle = settle;
     }
 
     /** Runs a scenario in a new JVM, and returns its figures under their descriptions. */
-    static Map<String, Double> fork(Scenario scenario, int percent, int settleSeconds, Path directory) {
-        return ChildJvm.measure(StorageLimitsRun.class, 128, scenario, percent, settleSeconds, directory);
+    static Map<String, Double> fork(
+            Scenario scenario, StorageEngine engine, int percent, int settleSeconds, Path directory) {
+        long heapMegabytes = engine == StorageEngine.HEAP ? 256 + 32L * percent : 128;
+        return ChildJvm.measure(
+                StorageLimitsRun.class, heapMegabytes, scenario, percent, settleSeconds, directory, engine);
     }
 
     /** The entry point of the JVM that {@link #fork} starts. */
     public static void main(String[] args) {
-        StorageLimitsRun run =
-                new StorageLimitsRun(Integer.parseInt(args[1]), Duration.ofSeconds(Long.parseLong(args[2])));
+        StorageLimitsRun run = new StorageLimitsRun(
+                StorageEngine.valueOf(args[4]), Integer.parseInt(args[1]), Duration.ofSeconds(Long.parseLong(args[2])));
         ChildJvm.serveFigures(() -> run.run(Scenario.valueOf(args[0]), Path.of(args[3], "node")));
     }
 
     private Map<String, Double> run(Scenario scenario, Path directory) throws InterruptedException {
-        try (SingleNode node = SingleNode.start(StorageEngine.OFF_HEAP, directory)) {
+        try (SingleNode node = SingleNode.start(engine, directory)) {
             switch (scenario) {
                 case LARGE_SLOT -> largeSlot(node);
                 case LARGE_VALUES -> largeValues(node);
@@ -118,7 +123,7 @@ public final class StorageLimitsRun {
             expect("the size after " + step, values.count(), node.store().size());
             TimeUnit.MILLISECONDS.sleep(settle.toMillis() / 4);
             record(
-                    ProcessUsage.Memory.now().growth(empty, StorageEngine.OFF_HEAP) / dataBytes,
+                    ProcessUsage.Memory.now().growth(empty, engine) / dataBytes,
                     "Memory for %,.0f MB of 10 kB values after %s, as a multiple of the data",
                     dataBytes / 1e6,
                     step);
@@ -161,11 +166,15 @@ public final class StorageLimitsRun {
     private void recordFootprint(SingleNode node, String when) {
         ProcessUsage.Memory memory = ProcessUsage.Memory.now();
 
-        record(
-                memory.resident() < 0 ? Double.NaN : memory.resident() / 1e6,
-                "Resident memory %s, including a heap of %,.0f MB, MB",
-                when,
-                memory.heapCommitted() / 1e6);
+        if (engine == StorageEngine.HEAP) {
+            record(memory.heapUsed() / 1e6, "Live heap %s, MB", when);
+        } else {
+            record(
+                    memory.resident() < 0 ? Double.NaN : memory.resident() / 1e6,
+                    "Resident memory %s, including a heap of %,.0f MB, MB",
+                    when,
+                    memory.heapCommitted() / 1e6);
+        }
         record(node.diskBytes() / 1e6, "Disk space %s, MB", when);
     }
 
