@@ -3,15 +3,16 @@ package io.elastickv.redis.internal.command;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.common.BatchTrigger;
+import io.elastickv.embedded.internal.common.Batcher;
 import io.elastickv.redis.internal.command.leader.LeaderRequest;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -57,16 +58,56 @@ final class SharedWrites {
 
     private record Write(LeaderRequest.Step step, CompletableFuture<Reply> reply) {}
 
-    /** The writes that wait for one running request. Guarded by the enclosing instance. */
-    private record Followers(List<Write> writes, BatchTrigger trigger) {}
+    /** The writes to one target. An instance retires when its latest request ends and no write is waiting. */
+    private final class TargetWrites extends Batcher<Write, List<Write>> {
+        private final Target target;
+
+        @GuardedBy("this")
+        private boolean retired;
+
+        TargetWrites(Target target) {
+            super(1, Overtaking.WHEN_NEXT_IS_DUE, maxDelayNanos, delays, null);
+            this.target = target;
+        }
+
+        /** Returns the result of {@link #add}, or null if this instance has retired. */
+        synchronized @Nullable Runnable tryAdd(Write write) {
+            return retired ? null : add(write);
+        }
+
+        @Override
+        @GuardedBy("this")
+        protected boolean isFull() {
+            return pending.size() >= MAX_COMMANDS;
+        }
+
+        @Override
+        @GuardedBy("this")
+        protected @Nullable List<Write> takeBatch() {
+            if (pending.isEmpty()) {
+                retired = true;
+                running.remove(target);
+                return null;
+            }
+            List<Write> writes = new ArrayList<>(pending);
+            pending.clear();
+            return writes;
+        }
+
+        @Override
+        protected void send(List<Write> writes, Flight flight) {
+            Futures.whenDone(request(target.key, writes), (result, failure) -> {
+                deliver(target.key, writes, result, failure);
+                flight.end(0);
+            });
+        }
+    }
 
     private final Sender sender;
     private final BatchTrigger.Delays delays;
     private final long maxDelayNanos;
 
-    /** The followers of the latest request of each target, for as long as that request runs. */
-    @GuardedBy("this")
-    private final Map<Target, Followers> running = new HashMap<>();
+    private final Map<Target, TargetWrites> running = new ConcurrentHashMap<>();
 
     /** @param timeout the timeout of a request, of which a write waits at most a tenth before its request starts */
     SharedWrites(Sender sender, ScheduledExecutorService timers, Duration timeout) {
@@ -91,47 +132,15 @@ final class SharedWrites {
     CompletableFuture<Reply> run(Bytes key, boolean addsData, LeaderRequest.Step step) {
         Target target = new Target(key, addsData);
         Write write = new Write(step, new CompletableFuture<>());
-        Followers followers;
-        boolean first;
-        boolean due;
-        synchronized (this) {
-            boolean idle = !running.containsKey(target);
-            followers = running.computeIfAbsent(target, this::newFollowers);
-            first = followers.writes.isEmpty();
-            followers.writes.add(write);
-            due = followers.trigger.countArrival() || idle;
+        Runnable start = null;
+        while (start == null) {
+            start = running.computeIfAbsent(target, TargetWrites::new).tryAdd(write);
         }
-        if (due) {
-            followers.trigger.fire();
-        } else if (first) {
-            followers.trigger.fireWithin(maxDelayNanos);
-        }
+        start.run();
         return write.reply;
     }
 
-    @SuppressWarnings("GuardedBy") // The trigger calls its function with the lock held.
-    private Followers newFollowers(Target target) {
-        List<Write> writes = new ArrayList<>();
-        return new Followers(
-                writes, new BatchTrigger(this, delays, fired -> take(target, writes)).expect(MAX_COMMANDS));
-    }
-
-    /** Makes the waiting writes the next request of their target, and returns the action that sends the request. */
-    @GuardedBy("this")
-    private Runnable take(Target target, List<Write> writes) {
-        if (writes.isEmpty()) {
-            running.remove(target);
-            return () -> {};
-        }
-        Followers next = newFollowers(target);
-        running.put(target, next);
-        return () -> Futures.whenDone(send(target.key, writes), (result, failure) -> {
-            deliver(target.key, writes, result, failure);
-            next.trigger.fire();
-        });
-    }
-
-    private CompletableFuture<Reply> send(Bytes key, List<Write> writes) {
+    private CompletableFuture<Reply> request(Bytes key, List<Write> writes) {
         try {
             return sender.send(key, writes.stream().map(Write::step).toList());
         } catch (RuntimeException failure) {
@@ -148,7 +157,7 @@ final class SharedWrites {
             // The request was refused as a whole and had no effect. The cause may concern only one of the commands.
             for (Write write : writes) {
                 List<Write> alone = List.of(write);
-                Futures.whenDone(send(key, alone), (own, ownFailure) -> deliver(key, alone, own, ownFailure));
+                Futures.whenDone(request(key, alone), (own, ownFailure) -> deliver(key, alone, own, ownFailure));
             }
         } else if (failure == null) {
             writes.get(0).reply.complete(result);

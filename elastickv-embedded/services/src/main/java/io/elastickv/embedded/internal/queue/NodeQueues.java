@@ -33,9 +33,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The work queues of one node. Thread-safe. */
 public final class NodeQueues {
@@ -129,7 +131,7 @@ public final class NodeQueues {
         pendingBytes.addAndGet(bytes);
         PendingOperation<Enqueue, Long> pending =
                 new PendingOperation<>(enqueue, deadlineNanos, blocking, new CompletableFuture<>());
-        add(keys, calls -> calls.addEnqueue(pending)).advance();
+        add(keys, calls -> calls.addEnqueue(pending));
         CompletableFuture<Long> released =
                 pending.result().whenComplete((id, failure) -> pendingBytes.addAndGet(-bytes));
         // An interrupted caller cancels the returned future, which must not prevent the release of the bytes.
@@ -144,7 +146,7 @@ public final class NodeQueues {
     CompletableFuture<Boolean> settle(QueueKeys keys, Settlement settlement, long deadlineNanos, boolean blocking) {
         PendingOperation<Settlement, Boolean> pending =
                 new PendingOperation<>(settlement, deadlineNanos, blocking, new CompletableFuture<>());
-        add(keys, calls -> calls.addSettlement(pending)).advance();
+        add(keys, calls -> calls.addSettlement(pending));
         return pending.result();
     }
 
@@ -205,18 +207,15 @@ public final class NodeQueues {
     }
 
     void receive(QueueKeys keys, WaitingConsumer waiter) {
-        QueueCalls chosen = add(keys, calls -> calls.addWaiter(waiter));
-        chosen.watch(waiter);
-        chosen.advance();
+        add(keys, calls -> calls.addWaiter(waiter));
     }
 
-    private QueueCalls add(QueueKeys keys, Predicate<QueueCalls> addition) {
-        while (true) {
-            QueueCalls calls = callsByName.computeIfAbsent(keys.name, name -> new QueueCalls(this, keys));
-            if (addition.test(calls)) {
-                return calls;
-            }
+    private void add(QueueKeys keys, Function<QueueCalls, @Nullable Runnable> addition) {
+        Runnable start = null;
+        while (start == null) {
+            start = addition.apply(callsByName.computeIfAbsent(keys.name, name -> new QueueCalls(this, keys)));
         }
+        start.run();
     }
 
     void forget(QueueKeys keys, QueueCalls retired) {

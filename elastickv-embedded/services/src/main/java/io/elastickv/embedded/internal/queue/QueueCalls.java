@@ -7,7 +7,7 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.Backoff;
-import io.elastickv.embedded.internal.common.BatchTrigger;
+import io.elastickv.embedded.internal.common.Batcher;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.queue.state.QueueAnswer;
 import io.elastickv.embedded.internal.queue.state.QueueKeys;
@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * queue is empty, this class does not poll. It makes the next call for these consumers when the queue's head entry
  * changes, for example because of an enqueue, or when the delay or the visibility timeout of a message ends.
  */
-public final class QueueCalls {
+public final class QueueCalls extends Batcher<PendingOperation<Enqueue, Long>, CombinedCall> {
     /** With this many enqueues and this many settlements, a call's result stays below the limit for stored results. */
     public static final int MAX_OPERATIONS = 512;
 
@@ -54,11 +54,13 @@ public final class QueueCalls {
     private final Store store;
     private final QueueKeys keys;
 
-    @GuardedBy("this")
-    private final Deque<PendingOperation<Enqueue, Long>> enqueues = new ArrayDeque<>();
-
+    /** Settlements are kept apart from the pending enqueues, so that a backlog of enqueues does not delay them. */
     @GuardedBy("this")
     private final Deque<PendingOperation<Settlement, Boolean>> settlements = new ArrayDeque<>();
+
+    /** The results of the operations that were too close to their deadline. They fail once the lock is released. */
+    @GuardedBy("this")
+    private final List<CompletableFuture<?>> late = new ArrayList<>();
 
     @GuardedBy("this")
     private final Set<WaitingConsumer> waiters = new LinkedHashSet<>();
@@ -92,41 +94,43 @@ public final class QueueCalls {
     @GuardedBy("this")
     private long arrivalsBeforeFailure;
 
-    /** Delays the next call briefly, until the callers that were answered last have submitted their next operations. */
-    @GuardedBy("this")
-    private BatchTrigger gathering;
-
     private volatile Runnable stopSleeping = () -> {};
 
     QueueCalls(NodeQueues node, QueueKeys keys) {
+        super(1, Overtaking.NEVER, 0, node.direct::after, Runnable::run);
         this.node = node;
         this.store = node.direct;
         this.keys = keys;
-        this.gathering = gather(0);
     }
 
-    private BatchTrigger gather(int operations) {
-        return new BatchTrigger(this, store::after, fired -> this::advance).expect(operations);
+    // The three methods that add an operation return an action that the caller must run, or null if this instance has
+    // retired.
+
+    synchronized @Nullable Runnable addEnqueue(PendingOperation<Enqueue, Long> enqueue) {
+        return retired ? null : add(enqueue);
     }
 
-    // The three methods that add an operation return false if this instance has retired. The caller must call advance()
-    // after adding an operation.
-
-    synchronized boolean addEnqueue(PendingOperation<Enqueue, Long> enqueue) {
-        gathering.countArrival();
-        return !retired && enqueues.add(enqueue);
+    synchronized @Nullable Runnable addSettlement(PendingOperation<Settlement, Boolean> settlement) {
+        if (retired) {
+            return null;
+        }
+        settlements.add(settlement);
+        return countArrival();
     }
 
-    synchronized boolean addSettlement(PendingOperation<Settlement, Boolean> settlement) {
-        gathering.countArrival();
-        return !retired && settlements.add(settlement);
-    }
-
-    synchronized boolean addWaiter(WaitingConsumer waiter) {
-        gathering.countArrival();
+    synchronized @Nullable Runnable addWaiter(WaitingConsumer waiter) {
+        if (retired) {
+            return null;
+        }
         waiter.arrival = ++arrivals;
         mayHaveMessages = true;
-        return !retired && waiters.add(waiter) && unchecked.add(waiter);
+        waiters.add(waiter);
+        unchecked.add(waiter);
+        Runnable start = countArrival();
+        return () -> {
+            watch(waiter);
+            start.run();
+        };
     }
 
     /** Returns a future that completes when the call in flight and the current settlements have ended in any way. */
@@ -136,7 +140,7 @@ public final class QueueCalls {
     }
 
     /** Starts the timeout of a waiter that has been added. */
-    void watch(WaitingConsumer waiter) {
+    private void watch(WaitingConsumer waiter) {
         Runnable cancelTimer = store.after(Math.max(0, waiter.deadlineNanos - store.nanoTime()), () -> timeOut(waiter));
         Runnable ended = () -> {
             cancelTimer.run();
@@ -167,51 +171,49 @@ public final class QueueCalls {
         }
     }
 
-    /** Starts the next call if one is needed and none is in flight. Retires this instance if it has no work left. */
-    void advance() {
-        List<CompletableFuture<?>> late = new ArrayList<>();
-        CombinedCall call;
-        BatchTrigger gathered;
-        boolean idle;
-        synchronized (this) {
-            if (calling != null || retired || gathering.isWaiting()) {
-                return;
-            }
-            gathered = gathering;
-            call = nextCall(late);
-            calling = call == null ? null : new CompletableFuture<>();
-            idle = call == null && waiters.isEmpty();
-            retired = idle;
-            if (idle) {
-                node.forget(keys, this);
-            }
-        }
-        late.forEach(result -> result.completeExceptionally(new UnavailableException("queue " + keys.name
-                + ": the operation had no effect. It timed out behind earlier operations, because the queue's shard is"
-                + " slow or unavailable.")));
-        if (call != null) {
-            gathered.fire(); // Only cancels the timer, because a call is now in flight.
-            send(call);
-        } else if (idle) {
+    @Override
+    protected void onNothingToSend() {
+        failLateOperations();
+        if (isRetired()) {
             stopSleeping.run();
         }
     }
 
-    /** Collects the next call. Operations that are too close to their deadline are moved to {@code late} instead. */
+    private synchronized boolean isRetired() {
+        return retired;
+    }
+
+    private void failLateOperations() {
+        List<CompletableFuture<?>> results;
+        synchronized (this) {
+            results = List.copyOf(late);
+            late.clear();
+        }
+        results.forEach(result -> result.completeExceptionally(new UnavailableException("queue " + keys.name
+                + ": the operation had no effect. It timed out behind earlier operations, because the queue's shard is"
+                + " slow or unavailable.")));
+    }
+
+    /** Collects the next call without the {@link #late} operations. Retires this instance if it has no work left. */
+    @Override
     @GuardedBy("this")
-    private @Nullable CombinedCall nextCall(List<CompletableFuture<?>> late) {
+    protected @Nullable CombinedCall takeBatch() {
         long nowNanos = store.nanoTime();
         long timeoutNanos = store.timeout().toNanos();
         long deadlineNanos = nowNanos + timeoutNanos;
-        for (Deque<? extends PendingOperation<?, ?>> pending : List.of(enqueues, settlements)) {
-            while (!pending.isEmpty() && pending.getFirst().deadlineNanos() - nowNanos < timeoutNanos / 10) {
-                late.add(pending.removeFirst().result());
+        for (Deque<? extends PendingOperation<?, ?>> operations : List.of(pending, settlements)) {
+            while (!operations.isEmpty() && operations.getFirst().deadlineNanos() - nowNanos < timeoutNanos / 10) {
+                late.add(operations.removeFirst().result());
             }
-            if (!pending.isEmpty() && pending.getFirst().deadlineNanos() - deadlineNanos < 0) {
-                deadlineNanos = pending.getFirst().deadlineNanos();
+            if (!operations.isEmpty() && operations.getFirst().deadlineNanos() - deadlineNanos < 0) {
+                deadlineNanos = operations.getFirst().deadlineNanos();
             }
         }
-        if (enqueues.isEmpty() && settlements.isEmpty() && (waiters.isEmpty() || !mayHaveMessages)) {
+        if (pending.isEmpty() && settlements.isEmpty() && (waiters.isEmpty() || !mayHaveMessages)) {
+            if (waiters.isEmpty()) {
+                retired = true;
+                node.forget(keys, this);
+            }
             return null;
         }
         // All operations in one call share the call's deadline, which is the earliest of their own deadlines. An
@@ -222,7 +224,7 @@ public final class QueueCalls {
                 skipEnqueues
                         ? List.of()
                         : take(
-                                enqueues,
+                                pending,
                                 latestNanos,
                                 enqueue -> enqueue.message().length()),
                 take(settlements, latestNanos, settlement -> 0),
@@ -235,37 +237,40 @@ public final class QueueCalls {
                 deadlineNanos);
         skipEnqueues = false;
         mayHaveMessages = false;
+        calling = new CompletableFuture<>();
         return call;
     }
 
     private static <O, R> List<PendingOperation<O, R>> take(
-            Deque<PendingOperation<O, R>> pending, long latestNanos, ToIntFunction<O> size) {
+            Deque<PendingOperation<O, R>> operations, long latestNanos, ToIntFunction<O> size) {
         List<PendingOperation<O, R>> taken = new ArrayList<>();
         long bytes = 0;
-        while (!pending.isEmpty()
+        while (!operations.isEmpty()
                 && taken.size() < MAX_OPERATIONS
                 && bytes < MAX_ENQUEUED_BYTES
-                && pending.getFirst().deadlineNanos() - latestNanos <= 0) {
-            bytes += size.applyAsInt(pending.getFirst().operation());
-            taken.add(pending.removeFirst());
+                && operations.getFirst().deadlineNanos() - latestNanos <= 0) {
+            bytes += size.applyAsInt(operations.getFirst().operation());
+            taken.add(operations.removeFirst());
         }
         return taken;
     }
 
-    private void send(CombinedCall call) {
+    @Override
+    protected void send(CombinedCall call, Flight flight) {
+        failLateOperations();
         Futures.consume(
                 node.call(keys, call.request(), call.deadlineNanos()),
-                answer -> answered(call, answer),
-                failure -> failed(call, failure));
+                answer -> answered(call, flight, answer),
+                failure -> failed(call, flight, failure));
     }
 
-    private void answered(CombinedCall call, QueueAnswer answer) {
+    private void answered(CombinedCall call, Flight flight, QueueAnswer answer) {
         synchronized (this) {
             lastFailure = null;
-            gathering = gather(call.enqueues().size()
-                    + call.settlements().size()
-                    + answer.deliveries().size());
         }
+        flight.gather(call.enqueues().size()
+                + call.settlements().size()
+                + answer.deliveries().size());
         for (int i = 0; i < call.enqueues().size(); i++) {
             call.enqueues().get(i).result().complete(answer.ids().get(i));
         }
@@ -290,12 +295,12 @@ public final class QueueCalls {
                         handOver(call.waiters().get(i), answer.deliveries().get(i), messages);
                     }
                     continueWaiting(call, answer.empty());
-                    endCall(call, !call.wakesThreads(answer));
+                    endCall(call, flight, !call.wakesThreads(answer));
                 },
                 failure -> {
                     receipts.forEach(receipt -> node.settleInBackground(keys, Action.RETURN, receipt));
                     pauseWaiters(failure);
-                    endCall(call, false);
+                    endCall(call, flight, false);
                 });
     }
 
@@ -321,7 +326,7 @@ public final class QueueCalls {
         boolean sleep;
         synchronized (this) {
             // Every call serves the waiters. If other operations need a call anyway, there is no need to sleep.
-            mayHaveMessages |= empty == null || !enqueues.isEmpty() || !settlements.isEmpty();
+            mayHaveMessages |= empty == null || !pending.isEmpty() || !settlements.isEmpty();
             for (Iterator<WaitingConsumer> each = unchecked.iterator(); empty != null && each.hasNext(); ) {
                 WaitingConsumer waiter = each.next();
                 if (waiter.arrival > call.lastArrival()) {
@@ -366,7 +371,7 @@ public final class QueueCalls {
         advance();
     }
 
-    private void failed(CombinedCall call, Throwable failure) {
+    private void failed(CombinedCall call, Flight flight, Throwable failure) {
         call.enqueues().forEach(enqueue -> enqueue.result().completeExceptionally(failure));
         if (failure instanceof OverloadedException && !call.enqueues().isEmpty()) {
             // A full node refuses new messages but accepts the other operations, so repeat those operations alone.
@@ -381,7 +386,7 @@ public final class QueueCalls {
             call.settlements().forEach(settlement -> settlement.result().completeExceptionally(failure));
             pauseWaiters(failure);
         }
-        endCall(call, false);
+        endCall(call, flight, false);
     }
 
     /** Fails the waiters that cannot wait for another call, and schedules that call for the other waiters. */
@@ -408,23 +413,16 @@ public final class QueueCalls {
      * @param onlyCallbacks whether all answered callers continue in callbacks. Once those callbacks have run, the
      *     callers have had their chance to submit operations, and a longer wait would only leave the queue idle.
      */
-    private void endCall(CombinedCall call, boolean onlyCallbacks) {
-        BatchTrigger next;
-        synchronized (this) {
-            next = gathering.isWaiting() ? gathering : null;
-        }
-        if (next != null) {
-            next.fireWithin(Math.min(MAX_GATHERING_NANOS, (store.nanoTime() - call.beganNanos()) / 2));
-            if (onlyCallbacks) {
-                node.store.callback(next::fire);
-            }
-        }
+    private void endCall(CombinedCall call, Flight flight, boolean onlyCallbacks) {
         CompletableFuture<Boolean> ended;
         synchronized (this) {
             ended = Objects.requireNonNull(calling);
             calling = null;
         }
-        advance();
+        boolean gathering = flight.end(Math.min(MAX_GATHERING_NANOS, (store.nanoTime() - call.beganNanos()) / 2));
+        if (gathering && onlyCallbacks) {
+            node.store.callback(flight::startNext);
+        }
         ended.complete(true);
     }
 }
