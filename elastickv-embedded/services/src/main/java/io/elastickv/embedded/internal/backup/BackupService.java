@@ -10,9 +10,11 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.backup.file.BackupContents;
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.ReservedKeys;
+import io.elastickv.embedded.internal.files.FileTrees;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.ShardRoute;
@@ -53,8 +55,6 @@ public final class BackupService implements Backups, AutoCloseable {
      * keep writing its log while the operator is notified that the disk is full.
      */
     private static final long RESERVE_BYTES = 128L << 20;
-
-    private static final long MAX_TIMEOUT_DAYS = 365;
 
     /**
      * The parts of the node that the service uses.
@@ -142,9 +142,7 @@ public final class BackupService implements Backups, AutoCloseable {
     private BackupInfo export(Path file, Bytes prefix, Duration timeout, Consumer<Progress> listener) {
         long deadlineNanos = deadline(timeout);
         RouteTable first = awaitRoutes(deadlineNanos);
-        return exporter()
-                .reportingTo(listener)
-                .export(file, prefix, node.clusterId.get(), () -> presentShards(first), deadlineNanos);
+        return exporter(listener).export(file, prefix, node.clusterId.get(), () -> presentShards(first), deadlineNanos);
     }
 
     /**
@@ -155,16 +153,12 @@ public final class BackupService implements Backups, AutoCloseable {
     public StreamedBackup stream(Duration timeout) {
         long deadlineNanos = deadline(timeout);
         RouteTable first = awaitRoutes(deadlineNanos);
-        return exporter().stream(node.clusterId.get(), () -> presentShards(first), deadlineNanos);
+        return exporter(progress -> {}).stream(node.clusterId.get(), () -> presentShards(first), deadlineNanos);
     }
 
-    private Exporter exporter() {
-        return new Exporter(
-                new LeaderCalls(environment, node.rpc::call),
-                files,
-                node.wallMillis,
-                environment::nanoTime,
-                this::pause);
+    private Exporter exporter(Consumer<Progress> listener) {
+        LeaderCalls calls = new LeaderCalls(environment, node.rpc::call, this::pause);
+        return new Exporter(calls, files, node.wallMillis, listener);
     }
 
     private List<ShardRoute> presentShards(RouteTable first) {
@@ -209,7 +203,7 @@ public final class BackupService implements Backups, AutoCloseable {
 
     @Override
     public BackupInfo verify(Path file) {
-        return Importer.verify(files, resolve(file));
+        return new BackupContents(files, resolve(file)).info();
     }
 
     @Override
@@ -232,7 +226,7 @@ public final class BackupService implements Backups, AutoCloseable {
                     }
                 });
             } finally {
-                ScanDirectories.delete(directory);
+                FileTrees.delete(directory);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(
@@ -254,12 +248,7 @@ public final class BackupService implements Backups, AutoCloseable {
     }
 
     private long deadline(Duration timeout) {
-        if (timeout.isNegative() || timeout.isZero()) {
-            throw new IllegalArgumentException("timeout = " + timeout + ": must be positive");
-        }
-        // Cap the timeout at a year, which is effectively unlimited and cannot overflow when it is added to the clock.
-        return environment.nanoTime()
-                + (timeout.toDays() > MAX_TIMEOUT_DAYS ? TimeUnit.DAYS.toNanos(MAX_TIMEOUT_DAYS) : timeout.toNanos());
+        return environment.nanoTime() + Timeouts.nanos(timeout);
     }
 
     private RouteTable awaitRoutes(long deadlineNanos) {

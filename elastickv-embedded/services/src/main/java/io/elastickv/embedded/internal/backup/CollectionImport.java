@@ -99,10 +99,7 @@ final class CollectionImport implements AutoCloseable {
             start();
             Bytes owner = newOwnerKey(key, Head.idOf(key, value));
             PutOptions ifAbsent = PutOptions.defaults().when(Condition.absent());
-            writes.add(
-                    0,
-                    owner.length(),
-                    target -> target.put(owner, marker, ifAbsent).thenApply(result -> 0));
+            writes.addUncounted(owner.length(), target -> target.put(owner, marker, ifAbsent));
             return true;
         }
         return space == HiddenKeys.OWNER || space == HiddenKeys.PAGE;
@@ -116,8 +113,7 @@ final class CollectionImport implements AutoCloseable {
         if (!started) {
             started = true;
             PutOptions expiring = PutOptions.defaults().expireAfter(MARKER_LIFETIME);
-            writes.add(
-                    0, 0, target -> target.put(marker, Bytes.empty(), expiring).thenApply(result -> 0));
+            writes.addUncounted(0, target -> target.put(marker, Bytes.empty(), expiring));
             writes.awaitAll();
             renewLater();
         }
@@ -145,15 +141,13 @@ final class CollectionImport implements AutoCloseable {
                 writeHead(UnsafeBytes.wrap(key), UnsafeBytes.wrap(value), expiresAtMillis));
         writes.awaitAll();
         // The marker is never created twice. If the marker still exists, the sweeper has therefore removed nothing.
-        writes.add(
-                0,
+        writes.addUncounted(
                 0,
                 target -> target.metadata(marker)
-                        .thenApply(found -> found.map(info -> 0)
-                                .orElseThrow(() -> ApiMapping.invalid(
-                                        "Some collections may be missing, because the store was cleared"
-                                                + " or was unreachable for " + MARKER_LIFETIME.toMinutes()
-                                                + " minutes during the import."))));
+                        .thenApply(found -> found.orElseThrow(() ->
+                                ApiMapping.invalid("Some collections may be missing, because the store was cleared"
+                                        + " or was unreachable for " + MARKER_LIFETIME.toMinutes()
+                                        + " minutes during the import."))));
     }
 
     private void gatherPage(Bytes key, Bytes value) {
@@ -195,7 +189,7 @@ final class CollectionImport implements AutoCloseable {
     }
 
     private void writePages(Batch batch, int bytes) {
-        writes.add(0, bytes, target -> target.execute(batch).thenApply(result -> 0));
+        writes.addUncounted(bytes, target -> target.execute(batch));
     }
 
     private Batch.Builder whileProvisional(Bytes owner) {

@@ -13,7 +13,6 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,8 +50,6 @@ final class CutReader {
     record Batch(Part part, List<EntryBlock> blocks, boolean last, double progress) {}
 
     private final LeaderCalls calls;
-    private final LongSupplier nanoTime;
-    private final CutTaker.Pause pause;
     private final Cut cut;
     private final long deadlineNanos;
     private final long startNanos;
@@ -65,13 +62,11 @@ final class CutReader {
     private long blocks;
     private long entries;
 
-    CutReader(LeaderCalls calls, LongSupplier nanoTime, CutTaker.Pause pause, Cut cut, long deadlineNanos) {
+    CutReader(LeaderCalls calls, Cut cut, long deadlineNanos) {
         this.calls = calls;
-        this.nanoTime = nanoTime;
-        this.pause = pause;
         this.cut = cut;
         this.deadlineNanos = deadlineNanos;
-        this.startNanos = nanoTime.getAsLong();
+        this.startNanos = calls.nanoTime();
         this.keptAliveNanos = startNanos;
         this.held = new ArrayList<>(cut.parts());
     }
@@ -97,13 +92,13 @@ final class CutReader {
         blocks += fetched.blocks().size();
         boolean last = fetched.complete() && blocks >= fetched.totalBlocks();
         if (!last) {
-            if (nanoTime.getAsLong() - deadlineNanos >= 0) {
+            if (calls.nanoTime() - deadlineNanos >= 0) {
                 throw failure(
                         part,
                         "the transfer from node " + part.node() + " did not finish in time; use a longer timeout");
             }
             if (fetched.blocks().isEmpty()) {
-                pause.millis(Backoff.BUSY.firstMillis()); // The leader is still preparing the next block.
+                calls.pause.millis(Backoff.BUSY.firstMillis()); // The leader is still preparing the next block.
             }
         }
         keepAlive();
@@ -127,7 +122,7 @@ final class CutReader {
     }
 
     private Fetched await(Part part) throws ExportFailedException, InterruptedException {
-        long sinceNanos = nanoTime.getAsLong();
+        long sinceNanos = calls.nanoTime();
         long silenceNanos = Math.max(LEAST_SILENCE_NANOS, Math.min(MOST_SILENCE_NANOS, sinceNanos - startNanos));
         Outcome<Fetched> outcome = calls.await(call != null ? call : ask(part));
         while (true) {
@@ -135,11 +130,11 @@ final class CutReader {
             if (fetched != null) {
                 return fetched;
             }
-            long nowNanos = nanoTime.getAsLong();
+            long nowNanos = calls.nanoTime();
             if (outcome.refusal() != null || nowNanos - sinceNanos > silenceNanos || nowNanos - deadlineNanos >= 0) {
                 throw failure(part, outcome.problem());
             }
-            pause.millis(Backoff.RESEND.firstMillis());
+            calls.pause.millis(Backoff.RESEND.firstMillis());
             outcome = calls.await(ask(part));
         }
     }
@@ -171,7 +166,7 @@ final class CutReader {
 
     /** Keeps the parts that have not been released from expiring. */
     private void keepAlive() {
-        long nowNanos = nanoTime.getAsLong();
+        long nowNanos = calls.nanoTime();
         if (nowNanos - keptAliveNanos > KEEP_ALIVE_NANOS) {
             keptAliveNanos = nowNanos;
             held.forEach(part -> calls.keepAlive(part.node(), cut.export(), part.shard()));

@@ -19,7 +19,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -84,18 +83,9 @@ final class CutTaker {
 
     private record Replica(int shard, String node) {}
 
-    /** Waits between attempts. */
-    @FunctionalInterface
-    interface Pause {
-        /** Waits for the given time. Throws an {@link ExportFailedException} if the export should be abandoned. */
-        void millis(long millis) throws InterruptedException, ExportFailedException;
-    }
-
     private final LeaderCalls calls;
     private final Supplier<List<ShardRoute>> present;
     private final Bytes prefix;
-    private final LongSupplier nanoTime;
-    private final Pause pause;
     private final long startMillis;
     private String problem = "";
 
@@ -130,21 +120,12 @@ final class CutTaker {
      * @param present supplies all shards that this node knows; called before each attempt
      * @param prefix the prefix of the keys to export
      * @param startMillis the wall-clock time at which the export started; shards prefer earlier exports
-     * @param nanoTime the monotonic clock to which the deadlines refer
      */
-    CutTaker(
-            LeaderCalls calls,
-            Supplier<List<ShardRoute>> present,
-            Bytes prefix,
-            long startMillis,
-            LongSupplier nanoTime,
-            Pause pause) {
+    CutTaker(LeaderCalls calls, Supplier<List<ShardRoute>> present, Bytes prefix, long startMillis) {
         this.startMillis = Math.max(0, startMillis);
         this.prefix = prefix;
         this.calls = calls;
         this.present = present;
-        this.nanoTime = nanoTime;
-        this.pause = pause;
     }
 
     /**
@@ -157,8 +138,8 @@ final class CutTaker {
      */
     Cut take(long leadersDeadlineNanos, long deadlineNanos) throws ExportFailedException, InterruptedException {
         leadersNanos = leadersDeadlineNanos;
-        leaderWaitNanos = leadersDeadlineNanos - nanoTime.getAsLong();
-        lateNanos = deadlineNanos - (deadlineNanos - nanoTime.getAsLong()) / 4;
+        leaderWaitNanos = leadersDeadlineNanos - calls.nanoTime();
+        lateNanos = deadlineNanos - (deadlineNanos - calls.nanoTime()) / 4;
         long freezeMillis = FIRST_FREEZE_MILLIS;
         for (int failures = 0; failures < ATTEMPTS; ) {
             Cut cut = attemptInTurn(freezeMillis, deadlineNanos);
@@ -169,11 +150,11 @@ final class CutTaker {
             if (!hasCollided()) {
                 failures++;
                 freezeMillis = Math.min(2 * freezeMillis, MAX_FREEZE_MILLIS);
-            } else if (nanoTime.getAsLong() - deadlineNanos >= 0) {
+            } else if (calls.nanoTime() - deadlineNanos >= 0) {
                 throw new ExportFailedException("other exports were in progress until the timeout: " + problem);
             }
             // The random pause lets writes proceed and keeps two concurrent exports from colliding repeatedly.
-            pause.millis(calls.random().nextLong(freezeMillis / 2, freezeMillis));
+            calls.pause.millis(calls.random().nextLong(freezeMillis / 2, freezeMillis));
         }
         throw new ExportFailedException("could not pause the writes of all shards at the same time in " + ATTEMPTS
                 + " attempts; the last attempt failed: " + problem);
@@ -227,12 +208,8 @@ final class CutTaker {
             int shard = queue.getKey().id();
             boolean keepPlace = false;
             try {
-                Outcome<Standing> outcome = calls.await(calls.ask(
-                        queue.getValue(),
-                        RpcMethods.BACKUP_PREPARE,
-                        new Request(turn, shard, BackupProtocol.AWAIT_TURN, prefix),
-                        remaining(deadlineNanos),
-                        BackupProtocol::standing));
+                Request request = new Request(turn, shard, BackupProtocol.AWAIT_TURN, prefix);
+                Outcome<Standing> outcome = calls.await(prepare(queue.getValue(), request, deadlineNanos));
                 if (outcome.value() != null) {
                     Cut cut = attempt(export, leaders, freezeMillis);
                     if (cut != null) {
@@ -243,10 +220,10 @@ final class CutTaker {
                     endPrepared(export);
                     return cut;
                 }
-                if (nanoTime.getAsLong() - deadlineNanos < 0) {
-                    pause.millis(Backoff.QUICK.firstMillis());
+                if (calls.nanoTime() - deadlineNanos < 0) {
+                    calls.pause.millis(Backoff.QUICK.firstMillis());
                 }
-                if (deadlineNanos - nanoTime.getAsLong() < Backoff.QUICK.firstNanos()) {
+                if (deadlineNanos - calls.nanoTime() < Backoff.QUICK.firstNanos()) {
                     throw new ExportFailedException("the timeout expired while earlier snapshots and backups were"
                             + " being taken; use a longer timeout, or take fewer snapshots at the same time");
                 }
@@ -272,7 +249,7 @@ final class CutTaker {
             Map<ShardRoute, String> leaders = new LinkedHashMap<>();
             List<String> missing = new ArrayList<>();
             boolean onlyBusy = true;
-            long rank = nanoTime.getAsLong() - lateNanos < 0 ? startMillis : Long.MAX_VALUE;
+            long rank = calls.nanoTime() - lateNanos < 0 ? startMillis : Long.MAX_VALUE;
             for (ShardRoute shard : present.get()) {
                 String leader = shard.leader();
                 if (leader == null) {
@@ -281,14 +258,7 @@ final class CutTaker {
                 } else {
                     leaders.put(shard, leader);
                     prepared.add(new Replica(shard.id(), leader));
-                    asked.put(
-                            shard,
-                            calls.ask(
-                                    leader,
-                                    RpcMethods.BACKUP_PREPARE,
-                                    new Request(export, shard.id(), rank, prefix),
-                                    remaining(deadlineNanos),
-                                    BackupProtocol::standing));
+                    asked.put(shard, prepare(leader, new Request(export, shard.id(), rank, prefix), deadlineNanos));
                 }
             }
             for (Map.Entry<ShardRoute, CompletableFuture<Outcome<Standing>>> one : asked.entrySet()) {
@@ -301,24 +271,24 @@ final class CutTaker {
                 }
             }
             if (onlyBusy) {
-                long nowNanos = nanoTime.getAsLong();
+                long nowNanos = calls.nanoTime();
                 leadersNanos = nowNanos + Math.min(leaderWaitNanos, deadlineNanos - nowNanos);
             }
             if (missing.isEmpty()) {
                 return leaders;
             }
-            if (wasOnlyBusy && nanoTime.getAsLong() - deadlineNanos >= 0) {
+            if (wasOnlyBusy && calls.nanoTime() - deadlineNanos >= 0) {
                 // The last requests may have failed merely because the deadline cut them short. Report the problem from
                 // the previous iteration of this loop, which is the real cause.
                 throw new ExportFailedException(problem);
             }
             wasOnlyBusy = onlyBusy;
             problem = String.join("; ", missing);
-            if (nanoTime.getAsLong() - (onlyBusy ? deadlineNanos : leadersNanos) >= 0) {
+            if (calls.nanoTime() - (onlyBusy ? deadlineNanos : leadersNanos) >= 0) {
                 throw new ExportFailedException(
                         (onlyBusy ? "" : "not every shard has a leader with a majority: ") + problem);
             }
-            pause.millis(Backoff.QUICK.firstMillis());
+            calls.pause.millis(Backoff.QUICK.firstMillis());
         }
     }
 
@@ -329,8 +299,9 @@ final class CutTaker {
         }
     }
 
-    private long remaining(long deadlineNanos) {
-        return Math.max(1, Math.min(CALL_NANOS, deadlineNanos - nanoTime.getAsLong()));
+    private CompletableFuture<Outcome<Standing>> prepare(String leader, Request request, long deadlineNanos) {
+        long timeoutNanos = Math.max(1, Math.min(CALL_NANOS, deadlineNanos - calls.nanoTime()));
+        return calls.ask(leader, RpcMethods.BACKUP_PREPARE, request, timeoutNanos, BackupProtocol::standing);
     }
 
     private @Nullable Cut attempt(long export, Map<ShardRoute, String> leaders, long freezeMillis)
@@ -381,14 +352,10 @@ final class CutTaker {
             Map<ShardRoute, String> leaders, int method, long export, long argument, long timeoutNanos)
             throws InterruptedException {
         Map<ShardRoute, CompletableFuture<Outcome<Standing>>> asked = new LinkedHashMap<>();
-        leaders.forEach((shard, leader) -> asked.put(
-                shard,
-                calls.ask(
-                        leader,
-                        method,
-                        new Request(export, shard.id(), argument, prefix),
-                        timeoutNanos,
-                        BackupProtocol::standing)));
+        leaders.forEach((shard, leader) -> {
+            Request request = new Request(export, shard.id(), argument, prefix);
+            asked.put(shard, calls.ask(leader, method, request, timeoutNanos, BackupProtocol::standing));
+        });
         Map<ShardRoute, Standing> granted = new LinkedHashMap<>();
         for (Map.Entry<ShardRoute, CompletableFuture<Outcome<Standing>>> one : asked.entrySet()) {
             Outcome<Standing> outcome = calls.await(one.getValue());

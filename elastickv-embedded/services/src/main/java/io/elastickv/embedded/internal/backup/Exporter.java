@@ -43,27 +43,14 @@ final class Exporter {
     private final LeaderCalls calls;
     private final NodeFiles files;
     private final LongSupplier wallMillis;
-    private final LongSupplier nanoTime;
-    private final CutTaker.Pause pause;
-    private Consumer<Progress> listener = progress -> {};
+    private final Consumer<Progress> listener;
 
-    /**
-     * Creates an exporter for a single export.
-     *
-     * @param nanoTime a monotonic clock like {@link System#nanoTime}
-     */
-    Exporter(LeaderCalls calls, NodeFiles files, LongSupplier wallMillis, LongSupplier nanoTime, CutTaker.Pause pause) {
+    /** Creates an exporter for a single export, whose progress goes to {@code listener}. */
+    Exporter(LeaderCalls calls, NodeFiles files, LongSupplier wallMillis, Consumer<Progress> listener) {
         this.calls = calls;
         this.files = files;
         this.wallMillis = wallMillis;
-        this.nanoTime = nanoTime;
-        this.pause = pause;
-    }
-
-    /** Sets the listener that receives the progress of the export, and returns this exporter. */
-    Exporter reportingTo(Consumer<Progress> listener) {
         this.listener = listener;
-        return this;
     }
 
     /** See {@link io.elastickv.api.Backups#exportTo}. */
@@ -84,7 +71,7 @@ final class Exporter {
 
     /** See {@link BackupService#stream}. */
     StreamedBackup stream(String clusterId, Supplier<List<ShardRoute>> shards, long deadlineNanos) {
-        long timeoutNanos = deadlineNanos - nanoTime.getAsLong();
+        long timeoutNanos = deadlineNanos - calls.nanoTime();
         return retrying(
                 "backup",
                 Bytes.empty(),
@@ -93,8 +80,8 @@ final class Exporter {
                 cut -> StreamedBackup.measure(
                         clusterId,
                         wallMillis.getAsLong(),
-                        reader(cut, deadlineNanos),
-                        () -> reader(cut, nanoTime.getAsLong() + timeoutNanos)));
+                        new CutReader(calls, cut, deadlineNanos),
+                        () -> new CutReader(calls, cut, calls.nanoTime() + timeoutNanos)));
     }
 
     private <T> T retrying(
@@ -102,10 +89,10 @@ final class Exporter {
         String problem = "the timeout expired before the export could start";
         long startMillis = wallMillis.getAsLong();
         try {
-            for (int attempt = 1; attempt <= ATTEMPTS && nanoTime.getAsLong() - deadlineNanos < 0; attempt++) {
-                long cutNanos = Math.min(CUT_NANOS, deadlineNanos - nanoTime.getAsLong());
-                Cut cut = new CutTaker(calls, shards, prefix, startMillis, nanoTime, pause)
-                        .take(nanoTime.getAsLong() + cutNanos, deadlineNanos);
+            for (int attempt = 1; attempt <= ATTEMPTS && calls.nanoTime() - deadlineNanos < 0; attempt++) {
+                long cutNanos = Math.min(CUT_NANOS, deadlineNanos - calls.nanoTime());
+                Cut cut = new CutTaker(calls, shards, prefix, startMillis)
+                        .take(calls.nanoTime() + cutNanos, deadlineNanos);
                 try {
                     return work.with(cut);
                 } catch (ExportFailedException e) {
@@ -122,13 +109,9 @@ final class Exporter {
         throw new UnavailableException(name + ": " + problem);
     }
 
-    private CutReader reader(Cut cut, long deadlineNanos) {
-        return new CutReader(calls, nanoTime, pause, cut, deadlineNanos);
-    }
-
     private BackupInfo write(Cut cut, Path target, String clusterId, EntryCount count, long deadlineNanos)
             throws ExportFailedException, InterruptedException {
-        CutReader reader = reader(cut, deadlineNanos);
+        CutReader reader = new CutReader(calls, cut, deadlineNanos);
         try (BackupWriter writer = BackupWriter.create(
                 files, target, clusterId, wallMillis.getAsLong(), cut.parts().size())) {
             while (reader.hasNext()) {

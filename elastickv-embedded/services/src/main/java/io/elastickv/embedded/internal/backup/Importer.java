@@ -94,11 +94,6 @@ final class Importer {
         this.nodeClosed = nodeClosed;
     }
 
-    /** Reads a whole backup file and verifies it. */
-    static BackupInfo verify(NodeFiles files, Path file) {
-        return new BackupContents(files, file).info();
-    }
-
     /** See {@link io.elastickv.api.Backups#importFrom}. */
     ImportResult run(Path file, ImportMode mode, long deadlineNanos, Consumer<Progress> listener) {
         BackupContents contents = new BackupContents(files, file, listener);
@@ -168,7 +163,7 @@ final class Importer {
      * but the restored queue would have no record of them and could neither deliver nor delete them.
      */
     private void emptyQueue(String name, RepeatedWrites writes) {
-        writes.add(0, 0, target -> QueueBackups.deleteEntries(store, name).thenApply(deleted -> 0));
+        writes.addUncounted(0, target -> QueueBackups.deleteEntries(store, name));
         writes.awaitAll();
     }
 
@@ -196,10 +191,8 @@ final class Importer {
         });
         gathering.flush();
         // The additional entry is not in the backup, so the import does not count it.
-        BiConsumer<Bytes, Bytes> put = (key, value) -> writes.add(
-                0,
-                key.length() + value.length(),
-                target -> target.put(key, value).thenApply(result -> 0));
+        BiConsumer<Bytes, Bytes> put =
+                (key, value) -> writes.addUncounted(key.length() + value.length(), target -> target.put(key, value));
         heads.replaceAll((key, head) -> QueueBackups.withNewIds(store, key, head, put));
         writes.awaitAll();
         heads.forEach((key, head) -> gathering.add(new Entry(key, head, 0)));
@@ -289,28 +282,21 @@ final class Importer {
             }
             List<Entry> entries = List.copyOf(entriesOfOneSlot.subList(from, to));
             int counted = (int) entries.stream().filter(Entry::isCounted).count();
-            if (entries.size() == 1) {
-                Entry entry = entries.get(0);
-                writes.add(
-                        counted,
-                        bytes,
-                        target -> target.put(entry.key(), entry.value(), entry.options())
-                                .thenApply(result -> expired(entries, List.of(result))));
-            } else {
-                Batch batch = batch(entries);
-                writes.add(
-                        counted,
-                        bytes,
-                        target -> target.execute(batch).thenApply(result -> expired(entries, result.results())));
-            }
+            writes.add(counted, bytes, writeOf(entries));
             from = to;
         }
     }
 
-    private static Batch batch(List<Entry> entries) {
+    private static RepeatedWrites.Write writeOf(List<Entry> entries) {
+        if (entries.size() == 1) {
+            Entry entry = entries.get(0);
+            return target -> target.put(entry.key(), entry.value(), entry.options())
+                    .thenApply(result -> expired(entries, List.of(result)));
+        }
         Batch.Builder builder = Batch.builder();
         entries.forEach(entry -> builder.put(entry.key(), entry.value(), entry.options()));
-        return builder.build();
+        Batch batch = builder.build();
+        return target -> target.execute(batch).thenApply(result -> expired(entries, result.results()));
     }
 
     /**

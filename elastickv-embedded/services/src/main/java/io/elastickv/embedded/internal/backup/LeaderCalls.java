@@ -35,43 +35,44 @@ final class LeaderCalls {
      */
     record Outcome<T>(@Nullable T value, @Nullable Refusal refusal, String problem) {}
 
+    /** Waits between attempts. */
+    @FunctionalInterface
+    interface Pause {
+        /** Waits for the given time. Throws an {@link ExportFailedException} if the export should be abandoned. */
+        void millis(long millis) throws InterruptedException, ExportFailedException;
+    }
+
+    final Pause pause;
     private final Rpc rpc;
     private final Environment environment;
 
-    LeaderCalls(Environment environment, Rpc rpc) {
+    LeaderCalls(Environment environment, Rpc rpc, Pause pause) {
         this.environment = environment;
         this.rpc = rpc;
+        this.pause = pause;
     }
 
     /** Sends a request to {@code node}. The returned future never completes exceptionally. */
     <T> CompletableFuture<Outcome<T>> ask(
             String node, int method, Request request, long timeoutNanos, Function<ByteBuffer, T> decode) {
         CompletableFuture<Outcome<T>> future = new CompletableFuture<>();
-        rpc.call(node, method, BackupProtocol.encode(request), timeoutNanos, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer answer) {
-                Outcome<T> outcome;
-                try {
-                    Refusal refusal = BackupProtocol.refusal(answer);
-                    outcome = refusal == null
-                            ? new Outcome<>(decode.apply(answer), null, "")
-                            : new Outcome<>(null, refusal, "node " + node + ": " + refusal.reason());
-                } catch (MalformedMessageException e) {
-                    outcome =
-                            new Outcome<>(null, null, "node " + node + " sent an invalid response: " + e.getMessage());
-                }
-                future.complete(outcome);
-            }
-
-            @Override
-            public void failure(RpcFailure failure) {
-                future.complete(new Outcome<>(
-                        null,
-                        null,
-                        "node " + node + (failure == RpcFailure.NO_ANSWER ? " did not answer" : " cannot be reached")));
-            }
+        RpcCallback callback = RpcCallback.of(answer -> future.complete(outcomeOf(node, answer, decode)), failure -> {
+            String problem = failure == RpcFailure.NO_ANSWER ? " did not answer" : " cannot be reached";
+            future.complete(new Outcome<>(null, null, "node " + node + problem));
         });
+        rpc.call(node, method, BackupProtocol.encode(request), timeoutNanos, callback);
         return future;
+    }
+
+    private static <T> Outcome<T> outcomeOf(String node, ByteBuffer answer, Function<ByteBuffer, T> decode) {
+        try {
+            Refusal refusal = BackupProtocol.refusal(answer);
+            return refusal == null
+                    ? new Outcome<>(decode.apply(answer), null, "")
+                    : new Outcome<>(null, refusal, "node " + node + ": " + refusal.reason());
+        } catch (MalformedMessageException e) {
+            return new Outcome<>(null, null, "node " + node + " sent an invalid response: " + e.getMessage());
+        }
     }
 
     /** Notifies {@code node} that its part of an export can be discarded. Delivery is not guaranteed. */
@@ -85,13 +86,7 @@ final class LeaderCalls {
     }
 
     private void sendOneWay(String node, int method, Request request) {
-        rpc.call(node, method, BackupProtocol.encode(request), 1_000_000_000L, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer answer) {}
-
-            @Override
-            public void failure(RpcFailure failure) {}
-        });
+        rpc.call(node, method, BackupProtocol.encode(request), 1_000_000_000L, RpcCallback.IGNORED);
     }
 
     /** Waits for an RPC to complete. The RPC's own timeout bounds the wait. */
@@ -101,6 +96,10 @@ final class LeaderCalls {
         } catch (ExecutionException | TimeoutException e) {
             throw new IllegalStateException("an RPC neither succeeded nor timed out", e);
         }
+    }
+
+    long nanoTime() {
+        return environment.nanoTime();
     }
 
     RandomGenerator random() {

@@ -98,6 +98,11 @@ final class RepeatedWrites {
         attempt(entries, writeBytes, write);
     }
 
+    /** Works like {@link #add} for a request that writes none of the application's entries. */
+    void addUncounted(int writeBytes, Function<AsyncKeyValueStore, CompletableFuture<?>> request) {
+        add(0, writeBytes, target -> request.apply(target).thenApply(result -> 0));
+    }
+
     /**
      * Waits until all writes have completed.
      *
@@ -157,14 +162,10 @@ final class RepeatedWrites {
 
     private void attempt(int entries, int writeBytes, Write write) {
         Duration left = Duration.ofNanos(Math.max(1_000_000, deadlineNanos - environment.nanoTime()));
-        CompletableFuture<Integer> unused = write.apply(store.withTimeout(left.compareTo(ATTEMPT) < 0 ? left : ATTEMPT))
-                .whenComplete((expiredEntries, thrown) -> {
-                    if (thrown == null) {
-                        done(entries, writeBytes, expiredEntries);
-                    } else {
-                        failed(entries, writeBytes, write, thrown);
-                    }
-                });
+        Futures.consume(
+                write.apply(store.withTimeout(left.compareTo(ATTEMPT) < 0 ? left : ATTEMPT)),
+                expiredEntries -> done(entries, writeBytes, expiredEntries),
+                cause -> failed(entries, writeBytes, write, cause));
     }
 
     private synchronized void done(int entries, int writeBytes, int expiredEntries) {
@@ -176,8 +177,7 @@ final class RepeatedWrites {
         progress.complete(true);
     }
 
-    private void failed(int entries, int writeBytes, Write write, Throwable thrown) {
-        Throwable cause = Futures.cause(thrown);
+    private void failed(int entries, int writeBytes, Write write, Throwable cause) {
         long pauseMillis = cause instanceof OverloadedException overloaded
                 ? Math.max(1, overloaded.retryAfter().toMillis())
                 : Backoff.STANDARD.firstMillis();

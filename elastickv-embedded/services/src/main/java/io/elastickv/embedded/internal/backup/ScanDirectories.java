@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.backup;
 
+import io.elastickv.embedded.internal.files.FileTrees;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -38,7 +39,7 @@ final class ScanDirectories {
         if (inDataDirectory != null && Files.isDirectory(inDataDirectory)) {
             try (DirectoryStream<Path> leftovers = Files.newDirectoryStream(inDataDirectory, PREFIX + "*")) {
                 for (Path leftover : leftovers) {
-                    delete(leftover);
+                    FileTrees.delete(leftover);
                 }
             } catch (IOException e) {
                 LOG.warn("could not delete the leftover files of scans in {}", inDataDirectory, e);
@@ -62,15 +63,5 @@ final class ScanDirectories {
             }
         }
         throw failure;
-    }
-
-    /** Deletes a scan's directory together with its files. */
-    static void delete(Path directory) throws IOException {
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
-            for (Path file : files) {
-                Files.delete(file);
-            }
-        }
-        Files.delete(directory);
     }
 }

@@ -255,7 +255,7 @@ final class ShardExport {
         }
         try {
             context.files.createDirectories(context.directory);
-            spool = Spool.create(context.files, context.directory.resolve(name + ".spool"));
+            spool = new Spool(context.files, context.directory.resolve(name + ".spool"));
             step();
         } catch (IOException e) {
             end("the spool file cannot be written: " + FileProblems.describe(e));

@@ -32,14 +32,10 @@ final class Spool implements AutoCloseable {
     private long entries;
     private boolean closed;
 
-    private Spool(NodeFiles files, Path path, NodeFile file) {
+    Spool(NodeFiles files, Path path) throws IOException {
         this.files = files;
         this.path = path;
-        this.file = file;
-    }
-
-    static Spool create(NodeFiles files, Path path) throws IOException {
-        return new Spool(files, path, files.openForWriting(path));
+        this.file = files.openForWriting(path);
     }
 
     void add(EntryBlock block) throws IOException {

@@ -108,13 +108,14 @@ class CutTakerTest {
 
     private Cut take(long leadersTimeoutNanos, long timeoutNanos) throws Exception {
         long now = nanoTime();
-        return new CutTaker(
-                        new LeaderCalls(Environment.SYSTEM, this::call),
-                        () -> List.copyOf(shards),
-                        Bytes.empty(),
-                        1,
-                        this::nanoTime,
-                        millis -> paused += millis)
+        Environment clock = new Environment() {
+            @Override
+            public long nanoTime() {
+                return CutTakerTest.this.nanoTime();
+            }
+        };
+        LeaderCalls calls = new LeaderCalls(clock, this::call, millis -> paused += millis);
+        return new CutTaker(calls, () -> List.copyOf(shards), Bytes.empty(), 1)
                 .take(now + leadersTimeoutNanos, now + timeoutNanos);
     }
 

@@ -92,12 +92,15 @@ class ExporterTest {
     }
 
     private void export() {
-        new Exporter(
-                        new LeaderCalls(Environment.SYSTEM, this::call),
-                        NodeFiles.system(),
-                        () -> 0,
-                        this::now,
-                        millis -> aheadNanos += TimeUnit.MILLISECONDS.toNanos(millis))
+        Environment clock = new Environment() {
+            @Override
+            public long nanoTime() {
+                return now();
+            }
+        };
+        LeaderCalls calls =
+                new LeaderCalls(clock, this::call, millis -> aheadNanos += TimeUnit.MILLISECONDS.toNanos(millis));
+        new Exporter(calls, NodeFiles.system(), () -> 0, progress -> {})
                 .export(
                         directory.resolve("all"),
                         Bytes.empty(),
