@@ -102,6 +102,10 @@ final class RoutedCall {
         }
     }
 
+    private static FunctionAnswer noAnswer(String target) {
+        return FunctionAnswer.of(FunctionAnswer.Outcome.UNKNOWN, "node " + target + " did not answer");
+    }
+
     private FunctionAnswer unreachable() {
         return FunctionAnswer.of(
                 FunctionAnswer.Outcome.UNAVAILABLE,
@@ -156,9 +160,7 @@ final class RoutedCall {
 
             @Override
             public void failure(RpcFailure failure) {
-                FunctionAnswer noAnswer =
-                        FunctionAnswer.of(FunctionAnswer.Outcome.UNKNOWN, "node " + target + " did not answer");
-                retryOrFail(copy, target, failure == RpcFailure.NO_ANSWER ? noAnswer : unreachable());
+                retryOrFail(copy, target, failure == RpcFailure.NO_ANSWER ? noAnswer(target) : unreachable());
                 ended.complete(true);
             }
         });
@@ -177,10 +179,7 @@ final class RoutedCall {
             if ((leader == null || leader.equals(target)) && node.peers.reaches(target)) {
                 watchLeader(copy, target);
             } else {
-                retryOrFail(
-                        copy,
-                        target,
-                        FunctionAnswer.of(FunctionAnswer.Outcome.UNKNOWN, "node " + target + " did not answer"));
+                retryOrFail(copy, target, noAnswer(target));
             }
         });
     }

@@ -19,7 +19,6 @@ import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.watch.state.Feeds;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -90,7 +89,7 @@ public final class Inventory {
 
     /** Returns the maps that have entries, ordered by name. */
     public List<MapInfo> maps(Duration timeout) {
-        return read(Subject.MAPS, store.withTimeout(timeout)).stream()
+        return ShardInventories.read(store.withTimeout(timeout), Subject.MAPS).stream()
                 .filter(map -> map.entries() > 0)
                 .map(map -> new MapInfo(ReservedKeys.mapName(map.id()), map.entries(), map.bytes(), map.estimated()))
                 .sorted(Comparator.comparing(MapInfo::name))
@@ -125,7 +124,7 @@ public final class Inventory {
         CompletableFuture<SortedMap<String, NodeReport>> asked =
                 nodeReports.collect(reachableNodes.get(), true, limited.deadlineNanos());
         Map<KeySelector, Long> histories = new TreeMap<>(WATCH_ORDER);
-        for (Item watch : read(Subject.WATCHES, limited)) {
+        for (Item watch : ShardInventories.read(limited, Subject.WATCHES)) {
             histories.put(ByteReader.decode("watch", watch.id(), KeySelector::read), watch.bytes());
         }
         SortedMap<String, NodeReport> reports = limited.await(false, here -> asked);
@@ -174,11 +173,5 @@ public final class Inventory {
                         false,
                         store.nanoTime() + Duration.ofSeconds(1).toNanos())
                 .thenApply(reports -> Optional.ofNullable(reports.get(node)).map(NodeReport::memory));
-    }
-
-    private static Collection<Item> read(Subject subject, Store limited) {
-        long deadlineNanos = limited.deadlineNanos();
-        limited.await(false, here -> here.whenActive(ClusterFeature.INVENTORY));
-        return ShardInventories.read(limited, subject, deadlineNanos);
     }
 }

@@ -10,7 +10,6 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -96,18 +95,9 @@ final class NodeReports {
     private CompletableFuture<Optional<NodeReport>> ask(String target, String via, long deadlineNanos) {
         CompletableFuture<Optional<NodeReport>> report = new CompletableFuture<>();
         byte[] request = target.equals(via) ? new byte[0] : target.getBytes(UTF_8);
-        rpc.call(
-                via, RpcMethods.NODE_REPORT, request, Math.max(1, deadlineNanos - store.nanoTime()), new RpcCallback() {
-                    @Override
-                    public void success(ByteBuffer answer) {
-                        report.complete(decode(target, answer));
-                    }
-
-                    @Override
-                    public void failure(RpcFailure failure) {
-                        report.complete(Optional.empty());
-                    }
-                });
+        RpcCallback callback = RpcCallback.of(
+                answer -> report.complete(decode(target, answer)), failure -> report.complete(Optional.empty()));
+        rpc.call(via, RpcMethods.NODE_REPORT, request, Math.max(1, deadlineNanos - store.nanoTime()), callback);
         return report;
     }
 

@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.command.query.InventoryAnswer;
 import io.elastickv.embedded.internal.command.query.InventoryAnswer.Item;
 import io.elastickv.embedded.internal.command.query.InventoryQuery;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -18,8 +19,10 @@ final class ShardInventories {
 
     private ShardInventories() {}
 
-    /** Returns the totals. Blocks until all shards have answered or the deadline has passed. */
-    static Collection<Item> read(Store store, InventoryQuery.Subject subject, long deadlineNanos) {
+    /** Returns the totals. Blocks until all shards have answered or the store's timeout has passed. */
+    static Collection<Item> read(Store store, InventoryQuery.Subject subject) {
+        long deadlineNanos = store.deadlineNanos();
+        store.await(false, here -> here.whenActive(ClusterFeature.INVENTORY));
         Map<byte[], Item> totals = new TreeMap<>(Arrays::compareUnsigned);
         List<Item> ofShard = new ArrayList<>();
         int lastSlot = 0;

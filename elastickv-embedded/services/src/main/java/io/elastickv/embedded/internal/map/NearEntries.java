@@ -6,7 +6,6 @@ import com.github.benmanes.caffeine.cache.RemovalCause;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.NearCacheOptions;
 import io.elastickv.api.NearCacheStatistics;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -134,8 +133,9 @@ final class NearEntries<V> {
 
     NearEntries(NearCacheOptions options, LongSupplier clock) {
         this.clock = clock;
-        this.maxStalenessNanos = nanos(options.maxStaleness());
-        long idleNanos = options.expireAfterAccess().map(NearEntries::nanos).orElse(Long.MAX_VALUE);
+        this.maxStalenessNanos = TimeUnit.NANOSECONDS.convert(options.maxStaleness());
+        long idleNanos =
+                options.expireAfterAccess().map(TimeUnit.NANOSECONDS::convert).orElse(Long.MAX_VALUE);
         this.reportIntervalNanos = Math.min(REPORT_INTERVAL_NANOS, idleNanos / 100);
         // The client layer starts no threads, so the calling threads do Caffeine's maintenance.
         Caffeine<Bytes, Entry<V>> builder = Caffeine.newBuilder()
@@ -159,11 +159,6 @@ final class NearEntries<V> {
         }
         return builder.maximumWeight(share < OVERHEAD_BYTES ? maxBytes : share * maxEntries)
                 .weigher((Bytes key, Entry<V> entry) -> (int) Math.max(share, entry.bytes));
-    }
-
-    /** Converts a duration to nanoseconds, and saturates instead of overflowing. */
-    static long nanos(Duration duration) {
-        return TimeUnit.NANOSECONDS.convert(duration);
     }
 
     /**

@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -134,7 +135,7 @@ final class WatchedCache<K, V> implements NearCache<K, V> {
         Optional<V> value = found.map(stored -> map.decodeValue(storeKey, stored.value()));
         if (found.isPresent() || cachesAbsentKeys) {
             long expiresInNanos = found.flatMap(VersionedValue::expiresAt)
-                    .map(expiry -> NearEntries.nanos(Duration.between(Instant.now(), expiry)))
+                    .map(expiry -> TimeUnit.NANOSECONDS.convert(Duration.between(Instant.now(), expiry)))
                     .orElse(Long.MAX_VALUE);
             load.complete(value, found.map(stored -> stored.value().length()).orElse(0), expiresInNanos);
         } else {

@@ -54,7 +54,7 @@ final class HeldMessage<T> implements StoreMessage.Holder {
     HeldMessage(StoreQueue<T> queue, WaitingConsumer waiter, QueueDelivery delivery) {
         this.queue = queue;
         this.store = queue.node.direct;
-        this.message = new StoreMessage<>(queue, delivery, this);
+        this.message = new StoreMessage<>(queue, delivery, this, null);
         long visibilityMillis = waiter.demand.visibilityMillis();
         this.lease = new Lease(store, message, visibilityMillis, waiter.callBeganNanos);
         long maxWaitMillis = Math.max(

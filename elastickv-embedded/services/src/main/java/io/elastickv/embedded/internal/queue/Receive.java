@@ -83,7 +83,7 @@ final class Receive<T, R> implements NodeQueues.Receiver {
 
     private void received(List<QueueDelivery> deliveries) {
         List<StoreMessage<T>> messages = deliveries.stream()
-                .map(delivery -> new StoreMessage<>(queue, delivery))
+                .map(delivery -> new StoreMessage<>(queue, delivery, StoreMessage.Holder.NONE, null))
                 .toList();
         boolean wanted;
         synchronized (this) {

@@ -51,14 +51,6 @@ final class StoreMessage<T> implements TransactionalQueue.Message<T> {
     private final @Nullable String deadLetterReason;
     private volatile @Nullable T value;
 
-    StoreMessage(StoreQueue<T> queue, QueueDelivery delivery) {
-        this(queue, delivery, Holder.NONE);
-    }
-
-    StoreMessage(StoreQueue<T> queue, QueueDelivery delivery, Holder holder) {
-        this(queue, delivery, holder, null);
-    }
-
     StoreMessage(StoreQueue<T> queue, QueueDelivery delivery, Holder holder, @Nullable String deadLetterReason) {
         this.queue = queue;
         this.holder = holder;

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.command.field.KeySelector;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
@@ -12,7 +13,6 @@ import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.embedded.internal.shared.KeyspaceEvents;
 import io.elastickv.embedded.internal.shared.Message;
 import io.elastickv.embedded.internal.watch.ChangePolls;
-import io.elastickv.embedded.internal.watch.WatchPosition;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -127,7 +127,7 @@ final class EventSetting {
      */
     CompletableFuture<Boolean> requestExpirations(Store caller) {
         return current.reportsExpirations()
-                ? WatchPosition.read(polls, caller, Message.expirationSwitch(), MessageStream.ALL_SLOTS)
+                ? polls.now(caller, new KeySelector(Message.expirationSwitch(), false), MessageStream.ALL_SLOTS)
                         .thenApply(position -> true)
                 : completedFuture(false);
     }

@@ -1,7 +1,7 @@
 package io.elastickv.embedded.internal.topic;
 
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.watch.WatchPosition;
+import io.elastickv.embedded.internal.watch.Cursor;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -16,11 +16,11 @@ final class FetchProgress {
     private record Wait(PeerRequest.Fetched message, CompletableFuture<Boolean> done) {}
 
     private final Store store;
-    private final WatchPosition start;
+    private final Cursor start;
     private final Map<Integer, Long> versionBySlot = new HashMap<>();
     private final List<Wait> waits = new ArrayList<>();
 
-    FetchProgress(Store store, WatchPosition start) {
+    FetchProgress(Store store, Cursor start) {
         this.store = store;
         this.start = start;
     }

@@ -7,14 +7,15 @@ import io.elastickv.api.SlotRange;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.command.field.KeySelector;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.embedded.internal.shared.Message;
 import io.elastickv.embedded.internal.watch.ChangePolls;
+import io.elastickv.embedded.internal.watch.Cursor;
 import io.elastickv.embedded.internal.watch.Decoder;
 import io.elastickv.embedded.internal.watch.KeyWatch;
-import io.elastickv.embedded.internal.watch.WatchPosition;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -61,7 +62,7 @@ final class MessageStream {
      * watch is running. The caller must have added its subscription beforehand, because the watch may be stopped
      * whenever the node has no subscriptions.
      */
-    CompletableFuture<WatchPosition> position(Store caller, SlotRange slots) {
+    CompletableFuture<Cursor> position(Store caller, SlotRange slots) {
         long deadlineNanos = caller.deadlineNanos();
         return ensureStarted(caller, deadlineNanos).thenCompose(running -> read(caller.until(deadlineNanos), slots));
     }
@@ -74,8 +75,8 @@ final class MessageStream {
                 : running.await(message);
     }
 
-    private CompletableFuture<WatchPosition> read(Store caller, SlotRange slots) {
-        return WatchPosition.read(polls, caller, PREFIX.toByteArray(), slots);
+    private CompletableFuture<Cursor> read(Store caller, SlotRange slots) {
+        return polls.now(caller, new KeySelector(PREFIX.toByteArray(), false), slots);
     }
 
     private synchronized CompletableFuture<Boolean> ensureStarted(Store caller, long deadlineNanos) {
@@ -103,12 +104,12 @@ final class MessageStream {
         });
     }
 
-    private boolean listenFrom(WatchPosition position) {
+    private boolean listenFrom(Cursor position) {
         FetchProgress fetched = new FetchProgress(store, position);
         progress = fetched;
         Watch.Registration registration = new KeyWatch<>(polls, store, PREFIX, false, Decoder.INVALIDATIONS)
                 .on(executor)
-                .from(position.cursor())
+                .from(position)
                 .continueOnError((change, failure) -> {
                     LOG.error("A message could not be read. All subscribers are notified of a gap.", failure);
                     subscriptions.gap();

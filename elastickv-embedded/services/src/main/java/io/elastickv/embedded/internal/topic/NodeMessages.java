@@ -155,11 +155,7 @@ public final class NodeMessages implements MessageBus {
     @Override
     public Subscription subscribe(
             Scope scope, Bytes name, @Nullable Predicate<Bytes> matcher, Receiver receiver, Duration timeout) {
-        return subscribe(background.withTimeout(timeout), scope, name, matcher, receiver);
-    }
-
-    Subscription subscribe(
-            Store caller, Scope scope, Bytes name, @Nullable Predicate<Bytes> matcher, Receiver receiver) {
+        Store caller = background.withTimeout(timeout);
         Subscriptions.Entry entry = new Subscriptions.Entry(scope, name, matcher, receiver);
         subscriptions.add(entry);
         boolean anySlot = scope == Scope.PATTERN || KeyspaceEvents.isChannel(name);

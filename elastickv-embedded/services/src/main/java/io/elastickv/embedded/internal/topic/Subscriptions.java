@@ -5,7 +5,7 @@ import io.elastickv.embedded.internal.shared.Backlog;
 import io.elastickv.embedded.internal.shared.Message;
 import io.elastickv.embedded.internal.shared.MessageBus.Receiver;
 import io.elastickv.embedded.internal.shared.MessageBus.Scope;
-import io.elastickv.embedded.internal.watch.WatchPosition;
+import io.elastickv.embedded.internal.watch.Cursor;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -42,7 +42,7 @@ final class Subscriptions {
         private long heldBytes;
         private boolean heldGap;
         private boolean skipsOldMessages = true;
-        private @Nullable WatchPosition start;
+        private @Nullable Cursor start;
 
         Entry(Scope scope, Bytes name, @Nullable Predicate<Bytes> matcher, Receiver receiver) {
             this.scope = scope;
@@ -91,7 +91,7 @@ final class Subscriptions {
     }
 
     /** Starts to deliver the messages after the given position, unless the subscription has been removed. */
-    synchronized void start(Entry entry, WatchPosition position) {
+    synchronized void start(Entry entry, Cursor position) {
         entry.start = position;
         if (entry.heldGap) {
             entry.receiver.gap();

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.transaction;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.api.KeyRange;
 import io.elastickv.api.Transaction;
 import io.elastickv.embedded.internal.client.CallbackBatcher;
@@ -36,5 +37,14 @@ public final class Bookkeeping {
     /** Returns the time by which the transaction must have ended, for requests that bypass the transaction. */
     public static long deadlineNanos(Transaction transaction) {
         return ((DraftTransaction) transaction).deadlineNanos();
+    }
+
+    /**
+     * Returns the wall-clock time of the leader of a key's shard. The method reads the key, because the leader reports
+     * its time in the answers to reads.
+     */
+    public static long leaderMillis(Transaction transaction, Bytes key) {
+        transaction.metadata(key);
+        return ((DraftTransaction) transaction).leaderMillis(key);
     }
 }

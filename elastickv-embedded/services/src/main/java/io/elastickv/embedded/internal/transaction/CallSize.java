@@ -6,6 +6,7 @@ import io.elastickv.api.Limits;
 import io.elastickv.api.Transaction;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.shared.NodeInternals;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -45,11 +46,10 @@ final class CallSize {
     }
 
     /** Checks the keys that a caller has named in advance. */
-    static void checkDeclared(List<Bytes> keys, boolean internal) {
-        CallSize size = new CallSize(keys, internal);
-        for (Bytes key : keys) {
+    void addChecked(Collection<Bytes> added) {
+        for (Bytes key : added) {
             ApiMapping.checkKey(key);
-            size.add(key, 0);
+            add(key, 0);
         }
     }
 

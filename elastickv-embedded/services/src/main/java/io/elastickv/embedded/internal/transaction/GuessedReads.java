@@ -132,7 +132,7 @@ final class GuessedReads {
             return null;
         }
         RecordedRead.OfKey read = newGuess(key, withValue);
-        if (read == null || (earlier != null && !isSameVersion(earlier.read.value(), read.value()))) {
+        if (read == null || (earlier != null && !earlier.read.matches(read.value()))) {
             return null;
         }
         unconfirmed.put(key, new Guess(read, withValue));
@@ -173,8 +173,7 @@ final class GuessedReads {
         if (HiddenKeys.spaceOf(key) == HiddenKeys.PAGE) {
             return null; // A missing page would end the run at once.
         }
-        StoredValue entry = lookalikes.entryFor(key);
-        return new RecordedRead.OfKey(array, entry, entry == null ? 0 : entry.value().length);
+        return new RecordedRead.OfKey(array, lookalikes.entryFor(key));
     }
 
     /** Returns the state of a key in this node's replica, or null if this node has no replica of the key. */
@@ -191,8 +190,7 @@ final class GuessedReads {
             return null;
         }
         if (result instanceof QueryResult.Value found) {
-            StoredValue entry = found.value();
-            return new RecordedRead.OfKey(key, entry, entry == null ? 0 : entry.value().length);
+            return new RecordedRead.OfKey(key, found.value());
         } else if (result instanceof QueryResult.Described found) {
             return found.exists()
                     ? new RecordedRead.OfKey(
@@ -228,7 +226,7 @@ final class GuessedReads {
         long neededBytes = 0;
         for (Guess guess : unconfirmed.values()) {
             Bytes key = UnsafeBytes.wrap(guess.read.key);
-            boolean right = isSameVersion(guess.read.value(), reads.value(key));
+            boolean right = guess.read.matches(reads.value(key));
             misled |= !right;
             if (!guess.withValue || reads.contains(key, true)) {
                 continue;
@@ -250,10 +248,6 @@ final class GuessedReads {
         checkMemory();
         attempt.fetchMissing(neededValues, true, deadlineNanos);
         return !misled;
-    }
-
-    private static boolean isSameVersion(@Nullable StoredValue one, @Nullable StoredValue other) {
-        return RecordedRead.OfKey.conditionFor(one).equals(RecordedRead.OfKey.conditionFor(other));
     }
 
     private void checkMemory() {

@@ -8,7 +8,6 @@ import io.elastickv.api.Transaction;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.client.Fences;
 import io.elastickv.embedded.internal.client.Store;
-import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.client.call.SlotBatch;
 import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.TransactionResult;
@@ -68,7 +67,7 @@ public final class Transactions implements Store.AcrossSlots {
     /** Like {@link #checkKeys(Collection)}. If {@code internal} is true, the limits of internal calls apply. */
     public static List<Bytes> checkKeys(Collection<Bytes> keys, boolean internal) {
         List<Bytes> distinct = List.copyOf(new LinkedHashSet<>(keys));
-        CallSize.checkDeclared(distinct, internal);
+        new CallSize(distinct, internal).addChecked(distinct);
         return distinct;
     }
 
@@ -126,11 +125,7 @@ public final class Transactions implements Store.AcrossSlots {
 
     @Override
     public Map<Bytes, VersionedValue> snapshot(Store store, Collection<Bytes> keys) {
-        CallSize size = new CallSize(List.of(), false);
-        for (Bytes key : keys) {
-            ApiMapping.checkKey(key);
-            size.add(key, 0);
-        }
+        new CallSize(List.of(), false).addChecked(keys);
         List<Bytes> copy = List.copyOf(keys);
         return runBlocking(store, QueuedCall.Kind.SNAPSHOT, copy, transaction -> {
             Map<Bytes, VersionedValue> values = new LinkedHashMap<>();

@@ -138,7 +138,7 @@ public final class ChangePolls {
     }
 
     /** Like {@link #now(Store, KeySelector)}, but the cursor covers only the given slots. */
-    CompletableFuture<Cursor> now(Store store, KeySelector keys, SlotRange watched) {
+    public CompletableFuture<Cursor> now(Store store, KeySelector keys, SlotRange watched) {
         return Futures.all(store.byOwner(watched.first(), watched.last()).stream()
                         .map(slots -> latestPositions(store, keys, slots.first(), slots.last(), new ArrayList<>())))
                 .thenApply(all -> {

@@ -17,7 +17,7 @@ import java.util.zip.CRC32C;
  *
  * @param ranges consecutive slot ranges, or an empty list if the watch must start with a reset
  */
-record Cursor(String clusterId, long watch, List<CursorRange> ranges) implements WatchCursor {
+public record Cursor(String clusterId, long watch, List<CursorRange> ranges) implements WatchCursor {
     private static final int VERSION = 1;
 
     /** Returns a copy that has the given position in the given slots. */
@@ -93,5 +93,15 @@ record Cursor(String clusterId, long watch, List<CursorRange> ranges) implements
     @Override
     public String toString() {
         return text();
+    }
+
+    /** Returns whether the change with the given slot and version lies at or before this cursor. */
+    public boolean includes(int slot, long version) {
+        for (CursorRange range : ranges) {
+            if (range.first() <= slot && slot <= range.last()) {
+                return version <= range.position().version();
+            }
+        }
+        return false;
     }
 }

@@ -169,11 +169,7 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
     }
 
     @Override
-    public WatchCursor now() {
-        return currentCursor();
-    }
-
-    private Cursor currentCursor() {
+    public Cursor now() {
         return store.await(false, here -> polls.now(here, keys));
     }
 
@@ -193,7 +189,7 @@ public final class KeyWatch<K, V> implements Watch<K, V> {
         String reason = "the cluster is still unavailable";
         if (!polls.hasWaitTimedOut() || polls.isServing(keys) || store.hasEnded()) {
             try {
-                return currentCursor();
+                return now();
             } catch (UnavailableException | OverloadedException | OutcomeUnknownException e) {
                 if (store.hasEnded() || Thread.currentThread().isInterrupted()) {
                     throw e;

@@ -12,7 +12,6 @@ import io.elastickv.embedded.internal.queue.state.QueueRequest.Settlement;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.embedded.internal.transaction.Bookkeeping;
-import io.elastickv.embedded.internal.transaction.LeaderTime;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -382,7 +381,7 @@ public final class StoredQueue {
 
     private long now() {
         if (nowMillis == 0) {
-            nowMillis = LeaderTime.millis(transaction, keys.head);
+            nowMillis = Bookkeeping.leaderMillis(transaction, keys.head);
         }
         return nowMillis;
     }

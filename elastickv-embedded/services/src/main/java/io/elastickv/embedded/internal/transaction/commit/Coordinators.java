@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.transaction.commit;
 
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.command.field.TransactionId;
 import io.elastickv.embedded.internal.common.Futures;
 import java.time.Duration;
@@ -93,16 +94,9 @@ public final class Coordinators {
         work.add(running.close().thenCompose(drained -> running.sendHeartbeats(direct)));
         actions.forEach(action -> work.add(Futures.guarded(() -> action.get().thenApply(released -> true))));
 
-        CompletableFuture<Boolean> closed = new CompletableFuture<>();
         Runnable cancelAbort = direct.after(CLOSE_GRACE.toNanos(), running::resolveAll);
-        Runnable cancelTimeout = direct.after(CLOSE_TIMEOUT.toNanos(), () -> closed.complete(false));
-        Futures.consume(
-                CompletableFuture.allOf(work.toArray(CompletableFuture<?>[]::new)),
-                done -> closed.complete(true),
-                failure -> closed.complete(false));
-        return closed.whenComplete((complete, failure) -> {
-            cancelAbort.run();
-            cancelTimeout.run();
-        });
+        CompletableFuture<?> all = CompletableFuture.allOf(work.toArray(CompletableFuture<?>[]::new));
+        return Timeouts.succeedsWithin(direct, CLOSE_TIMEOUT.toNanos(), all)
+                .whenComplete((complete, failure) -> cancelAbort.run());
     }
 }

@@ -241,7 +241,10 @@ public final class ReadSet {
         List<byte[]> arrays = distinctArrays(wanted);
         LocalSlot.Result result = source.read(arrays, null, this::requirements, clockMillis);
         if (result != null) {
-            addAll(shardOf(store, source.slot()), arrays, result.values());
+            ShardReads shard = shardOf(store, source.slot());
+            for (int i = 0; i < arrays.size(); i++) {
+                add(shard, new RecordedRead.OfKey(arrays.get(i), result.values().get(i)));
+            }
         }
         return result != null;
     }
@@ -286,12 +289,9 @@ public final class ReadSet {
                     return IntStream.range(0, arrays.size())
                             .allMatch(i -> merge(
                                     shard,
-                                    withValue(arrays.get(i), found.values().get(i))));
+                                    new RecordedRead.OfKey(
+                                            arrays.get(i), found.values().get(i))));
                 });
-    }
-
-    private static RecordedRead.OfKey withValue(byte[] key, @Nullable StoredValue value) {
-        return new RecordedRead.OfKey(key, value, value == null ? 0 : value.value().length);
     }
 
     /** Adds a read or completes an earlier read of the same key. Returns false if the key has changed in between. */
@@ -299,19 +299,12 @@ public final class ReadSet {
         RecordedRead.OfKey earlier = keys.get(UnsafeBytes.wrap(read.key));
         if (earlier == null) {
             add(shard, read);
-        } else if (!RecordedRead.OfKey.conditionFor(read.value)
-                .equals(RecordedRead.OfKey.conditionFor(earlier.value))) {
+        } else if (!earlier.matches(read.value)) {
             return false;
         } else if (read.isComplete()) {
             earlier.value = read.value;
         }
         return true;
-    }
-
-    private void addAll(ShardReads shard, List<byte[]> arrays, List<@Nullable StoredValue> values) {
-        for (int i = 0; i < arrays.size(); i++) {
-            add(shard, withValue(arrays.get(i), values.get(i)));
-        }
     }
 
     private void add(ShardReads shard, RecordedRead.OfKey read) {
@@ -495,8 +488,7 @@ public final class ReadSet {
                 if (withoutValue == null) {
                     add(shard, new RecordedRead.OfKey(key, value, state.valueLength()));
                     old &= shard.precedesSnapshot(state.unchangedSince());
-                } else if (RecordedRead.OfKey.conditionFor(value)
-                        .equals(RecordedRead.OfKey.conditionFor(withoutValue.value))) {
+                } else if (withoutValue.matches(value)) {
                     withoutValue.value = value;
                 } else {
                     return Verdict.CHANGED;

@@ -34,6 +34,11 @@ public sealed interface RecordedRead permits RecordedRead.OfKey, RangeReads {
             this.valueLength = valueLength;
         }
 
+        /** Records an entry together with its value. */
+        public OfKey(byte[] key, @Nullable StoredValue value) {
+            this(key, value, value == null ? 0 : value.value().length);
+        }
+
         public @Nullable StoredValue value() {
             return value;
         }
@@ -43,7 +48,12 @@ public sealed interface RecordedRead permits RecordedRead.OfKey, RangeReads {
             return value == null || value.value().length == valueLength;
         }
 
-        public static Precondition conditionFor(@Nullable StoredValue value) {
+        /** Returns whether an entry has the version and the expiry time of this read, or whether both are absent. */
+        public boolean matches(@Nullable StoredValue entry) {
+            return conditionFor(value).equals(conditionFor(entry));
+        }
+
+        static Precondition conditionFor(@Nullable StoredValue value) {
             return value == null
                     ? Precondition.ABSENT
                     : new Precondition.Unchanged(value.version(), value.expiresAtMillis());
