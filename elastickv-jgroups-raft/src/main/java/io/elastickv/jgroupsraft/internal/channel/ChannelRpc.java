@@ -159,7 +159,7 @@ public final class ChannelRpc implements BatchingRpc {
     }
 
     /** Runs the handler for a request that arrived on {@code link}, or from this node if the link is null. */
-    private void serve(@Nullable PeerLink link, Item.Request request) {
+    void serve(@Nullable PeerLink link, Item.Request request) {
         Answer answer = new Answer(link, request.id());
         String from = link == null ? node : link.name;
         RpcHandler handler = handlers.get(request.method());
@@ -251,24 +251,15 @@ public final class ChannelRpc implements BatchingRpc {
         }
     }
 
-    StoreLinks.RpcReceiver receiver() {
-        return new StoreLinks.RpcReceiver() {
-            @Override
-            public void request(PeerLink from, Item.Request request) {
-                serve(from, request);
-            }
+    /** Completes the RPC that a reply answers. Runs on a network thread. */
+    void replyReceived(PeerLink from, Item.Reply reply) {
+        from.replyReceived();
+        complete(from.calls.remove(reply.id() - from.callIdOffset), reply);
+    }
 
-            @Override
-            public void reply(PeerLink from, Item.Reply reply) {
-                from.replyReceived();
-                complete(from.calls.remove(reply.id() - from.callIdOffset), reply);
-            }
-
-            @Override
-            public void closed(PeerLink link) {
-                failUnanswered(link.calls.removeIf(call -> true));
-            }
-        };
+    /** Fails the RPCs of a link that was closed, because no replies will arrive on it. */
+    void linkClosed(PeerLink link) {
+        failUnanswered(link.calls.removeIf(call -> true));
     }
 
     /**

@@ -31,7 +31,6 @@ final class DefaultStack extends OwnedStack {
     private static final long MIN_SILENCE_MILLIS = 1_500;
     private static final int HEARTBEATS_PER_SILENCE = 6;
 
-    private final String node;
     private final NodeConfig.Network network;
     private final long silenceMillis;
     private final ChannelThreads threads;
@@ -46,7 +45,6 @@ final class DefaultStack extends OwnedStack {
             ChannelThreads threads,
             IntSupplier activeVersion) {
         super(node, clusterName);
-        this.node = node;
         this.network = network;
         this.silenceMillis = Math.max(MIN_SILENCE_MILLIS, electionTimeoutMillis + electionTimeoutMillis / 2);
         this.threads = threads;

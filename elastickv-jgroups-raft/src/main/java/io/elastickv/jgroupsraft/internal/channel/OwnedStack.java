@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A stack in a channel that the node creates, connects and closes. */
 abstract class OwnedStack implements BaseStack {
-    private final String node;
+    final String node;
     private final String clusterName;
     private @Nullable JChannel channel;
 

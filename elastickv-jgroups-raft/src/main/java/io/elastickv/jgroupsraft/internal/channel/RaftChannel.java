@@ -68,7 +68,7 @@ public final class RaftChannel implements AutoCloseable {
         }
         this.rpc = new ChannelRpc(node, links, threads);
         this.mbeans = new MBeans(node, clusterName);
-        links.deliverRpcsTo(rpc.receiver());
+        links.deliverRpcsTo(rpc);
     }
 
     private static void refuseSettingsOfDefaultStack(NodeConfig.Network network, String option) {

@@ -63,16 +63,6 @@ public final class StoreLinks extends Protocol {
     private static final int REMEMBERED_INCARNATIONS = 1024;
     private static final int MAX_LOOPBACK_MESSAGES = 8192;
 
-    /** Receives the RPC traffic, on network threads. */
-    interface RpcReceiver {
-        void request(PeerLink from, Item.Request request);
-
-        void reply(PeerLink from, Item.Reply reply);
-
-        /** Called after a link was closed, so that no replies will arrive on it. */
-        void closed(PeerLink link);
-    }
-
     /**
      * The state that this node keeps for a peer until the peer restarts. The state survives when a new link to the peer
      * replaces a closed link.
@@ -105,7 +95,7 @@ public final class StoreLinks extends Protocol {
     private volatile long clusterId;
     private volatile ActiveVersion version = ActiveVersion.NONE;
     private volatile Consumer<List<String>> listener = names -> {};
-    private volatile @Nullable RpcReceiver rpcs;
+    private volatile @Nullable ChannelRpc rpcs;
 
     StoreLinks(String node, ChannelThreads threads) {
         this.node = node;
@@ -137,7 +127,7 @@ public final class StoreLinks extends Protocol {
         return "STORE_LINKS";
     }
 
-    void deliverRpcsTo(RpcReceiver receiver) {
+    void deliverRpcsTo(ChannelRpc receiver) {
         rpcs = receiver;
     }
 
@@ -334,9 +324,9 @@ public final class StoreLinks extends Protocol {
         links.remove(link.channelAddress);
         link.close();
         NameCache.remove(link.raftAddress);
-        RpcReceiver receiver = rpcs;
+        ChannelRpc receiver = rpcs;
         if (receiver != null) {
-            receiver.closed(link);
+            receiver.linkClosed(link);
         }
     }
 
@@ -452,7 +442,7 @@ public final class StoreLinks extends Protocol {
     }
 
     private void deliver(PeerLink link, Item item) {
-        RpcReceiver receiver = rpcs;
+        ChannelRpc receiver = rpcs;
         if (item instanceof Item.Raft raft) {
             Message message = raft.message();
             try {
@@ -461,9 +451,9 @@ public final class StoreLinks extends Protocol {
                 LOG.warn("node {}: a Raft message from node {} could not be handled", node, link.name, e);
             }
         } else if (item instanceof Item.Request request && receiver != null) {
-            receiver.request(link, request);
+            receiver.serve(link, request);
         } else if (item instanceof Item.Reply reply && receiver != null) {
-            receiver.reply(link, reply);
+            receiver.replyReceived(link, reply);
         }
     }
 

@@ -134,11 +134,6 @@ final class JGroupsConsensus implements ConsensusEngine {
                 .timing(electionTimeout.dividedBy(10), electionTimeout)
                 .mayFound(founding);
         files.log().onFailure(cause -> host.fail("the write-ahead log failed: " + cause.getMessage()));
-        protocol.threadFactory(task -> {
-            Thread thread = new Thread(task, "elastickv-" + config.name() + "-raft");
-            thread.setDaemon(true);
-            return thread;
-        });
         channel.connect(new SafeElection(), protocol);
         founding.connected();
         host.threads().every(LOG_MAINTENANCE_MILLIS, files.log()::maintain);

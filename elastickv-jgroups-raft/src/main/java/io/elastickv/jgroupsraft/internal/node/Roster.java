@@ -9,7 +9,6 @@ import io.elastickv.embedded.internal.engine.RaftStatus;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
 import io.elastickv.jgroupsraft.internal.channel.RaftChannel;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -19,6 +18,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -113,19 +113,14 @@ final class Roster implements EngineRoster {
     public void broadcast() {
         byte[] status = own().encode();
         for (String peer : view) {
-            channel.rpc().call(peer, RpcMethods.NODE_STATUS, status, TIMEOUT_NANOS, new RpcCallback() {
-                @Override
-                public void success(ByteBuffer answer) {
-                    if (answer.hasRemaining()) {
-                        received(peer, PeerStatus.decode(answer));
-                    }
+            Consumer<ByteBuffer> onAnswer = answer -> {
+                if (answer.hasRemaining()) {
+                    received(peer, PeerStatus.decode(answer));
                 }
-
-                @Override
-                public void failure(RpcFailure cause) {
-                    // The status is sent again soon.
-                }
-            });
+            };
+            // The next broadcast replaces a status that was lost.
+            channel.rpc()
+                    .call(peer, RpcMethods.NODE_STATUS, status, TIMEOUT_NANOS, RpcCallback.of(onAnswer, failure -> {}));
         }
     }
 

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -40,13 +39,14 @@ final class ProtocolSteps {
     private LongSupplier clock = System::nanoTime;
     private long lastStepAt;
 
-    /** Starts to run steps. Without a thread factory, steps run only in {@link #step}. */
-    void start(Consensus started, LongSupplier nanoClock, @Nullable ThreadFactory threads) {
+    /** Starts to run steps. Without a thread name, steps run only in {@link #step}. */
+    void start(Consensus started, LongSupplier nanoClock, @Nullable String threadName) {
         clock = nanoClock;
         lastStepAt = clock.getAsLong();
         consensus = started;
-        if (threads != null) {
-            Thread created = threads.newThread(() -> run(started.timing.heartbeatNanos() / 2));
+        if (threadName != null) {
+            Thread created = new Thread(() -> run(started.timing.heartbeatNanos() / 2), threadName);
+            created.setDaemon(true);
             thread = created;
             created.start();
         }

@@ -12,7 +12,6 @@ import java.util.Iterator;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -62,11 +61,6 @@ public final class SafeRaft extends GuardedRaft implements ConsensusProtocol {
     private Random random = new Random();
     private BooleanSupplier foundingCondition = () -> true;
     private boolean manual;
-    private ThreadFactory threads = task -> {
-        Thread thread = new Thread(task, "elastickv-raft-" + raft_id);
-        thread.setDaemon(true);
-        return thread;
-    };
 
     /** Creates the protocol, which has the ID and the name of RAFT. */
     public SafeRaft() {}
@@ -101,12 +95,6 @@ public final class SafeRaft extends GuardedRaft implements ConsensusProtocol {
      */
     public SafeRaft mayFound(BooleanSupplier condition) {
         foundingCondition = condition;
-        return this;
-    }
-
-    /** Sets the factory for the protocol's only thread. */
-    public SafeRaft threadFactory(ThreadFactory factory) {
-        threads = factory;
         return this;
     }
 
@@ -160,7 +148,7 @@ public final class SafeRaft extends GuardedRaft implements ConsensusProtocol {
         markStarted();
         observe(consensus);
         execute(() -> consensus.state.statusChanged(status()));
-        steps.start(consensus, nanoClock, manual || synchronous ? null : threads);
+        steps.start(consensus, nanoClock, manual || synchronous ? null : "elastickv-" + raft_id + "-raft");
     }
 
     /** Ends the protocol's thread, and fails all waiting requests. The log stays open. */
