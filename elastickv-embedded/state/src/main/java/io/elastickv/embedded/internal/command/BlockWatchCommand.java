@@ -9,12 +9,7 @@ import io.elastickv.embedded.internal.command.field.KeySelector;
  * internal entry. After this command, the shard may pack several changes into one such entry, called a block. This
  * command requires cluster version 3.
  */
-public record BlockWatchCommand(int slot, KeySelector keys) implements HistoryCommand {
-
-    @Override
-    public KeyUse keyUse() {
-        return KeyUse.NONE;
-    }
+public record BlockWatchCommand(int slot, KeySelector keys) implements HistoryCommand, KeyUse.None {
 
     @Override
     public CommandResult applyTo(Handler handler) {

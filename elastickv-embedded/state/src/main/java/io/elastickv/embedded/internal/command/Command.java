@@ -11,6 +11,7 @@ import io.elastickv.embedded.internal.command.field.Encodable;
 import io.elastickv.embedded.internal.command.field.ExpiryChange;
 import io.elastickv.embedded.internal.command.field.ExpiryRule;
 import io.elastickv.embedded.internal.command.field.Fields;
+import io.elastickv.embedded.internal.command.field.KeySelector;
 import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.field.TransactionId;
 import io.elastickv.embedded.internal.command.query.QueryResult;
@@ -23,16 +24,13 @@ import org.jspecify.annotations.Nullable;
  * A change to a shard's state, in the form that is stored in the log. Every input that could differ between replicas,
  * such as a time or a random number, is part of the command or its {@link Envelope}.
  */
-public sealed interface Command extends Encodable
+public sealed interface Command extends Encodable, KeyUse.Declared
         permits Command.Data,
                 Command.OnSlot,
                 StateChange,
                 Command.OpenSession,
                 Command.AdvanceTime,
                 Command.LimitSessions {
-
-    /** Describes how the command uses keys. Every command states this itself, so there is no default. */
-    KeyUse keyUse();
 
     default TransactionPhase phase() {
         return TransactionPhase.NONE;
@@ -207,10 +205,6 @@ public sealed interface Command extends Encodable
             out.putType(3);
             out.putBytes(key);
             out.putZigzag(delta);
-        }
-
-        static Increment read(ByteReader in) {
-            return new Increment(Fields.key(in), in.getZigzag());
         }
     }
 
@@ -467,12 +461,7 @@ public sealed interface Command extends Encodable
      *
      * @param owner the name of the node that opens the session, for diagnostics
      */
-    record OpenSession(String owner) implements Command {
-        @Override
-        public KeyUse keyUse() {
-            return KeyUse.NONE;
-        }
-
+    record OpenSession(String owner) implements Command, KeyUse.None {
         @Override
         public void writeTo(ByteWriter out) {
             out.putType(9);
@@ -500,12 +489,7 @@ public sealed interface Command extends Encodable
      *
      * @param millis the time from {@link QueryResult.NeedsTime}, in milliseconds since 1970
      */
-    record AdvanceTime(long millis) implements Command {
-        @Override
-        public KeyUse keyUse() {
-            return KeyUse.NONE;
-        }
-
+    record AdvanceTime(long millis) implements Command, KeyUse.None {
         @Override
         public void writeTo(ByteWriter out) {
             out.putType(10);
@@ -548,7 +532,7 @@ public sealed interface Command extends Encodable
      */
     record LimitSessions(
             int maxSessions, long idleMillis, int maxResultsPerSession, long maxPayloadBytes, long maxHeapBytes)
-            implements Command {
+            implements Command, KeyUse.None {
 
         public LimitSessions {
             if (maxSessions < 1
@@ -558,11 +542,6 @@ public sealed interface Command extends Encodable
                     || maxHeapBytes < 0) {
                 throw new IllegalArgumentException("a session limit is out of range");
             }
-        }
-
-        @Override
-        public KeyUse keyUse() {
-            return KeyUse.NONE;
         }
 
         @Override
@@ -677,7 +656,7 @@ public sealed interface Command extends Encodable
         return switch (type) {
             case 1 -> Put.read(in);
             case 2 -> Delete.read(in);
-            case 3 -> Increment.read(in);
+            case 3 -> new Increment(Fields.key(in), in.getZigzag());
             case 4 -> Expire.read(in);
             case 5 -> PutAll.read(in);
             case 6 -> new DeleteAll(Fields.keys(in));
@@ -697,7 +676,9 @@ public sealed interface Command extends Encodable
             case 32 -> new ClearAround(Fields.slot(in));
             case 40, 41, 42, 43, 44, 54, 55, 56, 57, 58, 59 -> TransactionCommand.read(type, in);
             case 45, 64, 65, 66, 67, 68, 69, 70, 71 -> CoordinationCommand.read(type, in);
-            case 46, 49, 80, 81, 82 -> HistoryCommand.read(type, in);
+            case 46 -> new WatchCommand(Fields.slot(in), KeySelector.read(in));
+            case 49 -> LimitHistory.read(in);
+            case 80 -> new BlockWatchCommand(Fields.slot(in), KeySelector.read(in));
             case 47 -> new LossMarker(in.getZigzag());
             case 48 -> new RestoreMarker(Fields.slot(in), in.getZigzag());
             case 50 -> RangeCommand.Delete.read(in);

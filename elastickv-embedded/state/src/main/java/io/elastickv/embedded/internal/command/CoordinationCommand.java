@@ -58,12 +58,7 @@ public sealed interface CoordinationCommand extends Command.OnSlot
      * @param value the value that the observers of an election see while this request is the lock's oldest holder
      */
     record Acquire(int slot, long session, Ticket ticket, byte[] name, boolean waits, byte[] value)
-            implements CoordinationCommand {
-        @Override
-        public KeyUse keyUse() {
-            return KeyUse.NONE;
-        }
-
+            implements CoordinationCommand, KeyUse.None {
         @Override
         public CommandResult applyTo(Handler handler) {
             return handler.apply(this);
@@ -151,12 +146,7 @@ public sealed interface CoordinationCommand extends Command.OnSlot
     /**
      * Takes a lock away from all its holders. The result is a {@link CommandResult.Count} with the number of holders.
      */
-    record ForceRelease(int slot, byte[] name) implements CoordinationCommand {
-        @Override
-        public KeyUse keyUse() {
-            return KeyUse.NONE;
-        }
-
+    record ForceRelease(int slot, byte[] name) implements CoordinationCommand, KeyUse.None {
         @Override
         public CommandResult applyTo(Handler handler) {
             return handler.apply(this);

@@ -1,9 +1,6 @@
 package io.elastickv.embedded.internal.command;
 
-import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.codec.MalformedMessageException;
-import io.elastickv.embedded.internal.command.field.Fields;
 import io.elastickv.embedded.internal.command.field.SlotNumber;
 import io.elastickv.embedded.internal.command.field.Ticket;
 import java.util.List;
@@ -36,14 +33,5 @@ public sealed interface CoordinationResult extends CommandResult.OfService {
             out.putType(56);
             SlotNumber.writeAll(out.putVarint(lastSlot), lost);
         }
-    }
-
-    /** Reads the fields of the result with the given type code. */
-    static CoordinationResult read(int type, ByteReader in) {
-        return switch (type) {
-            case 42 -> new Leased(in.getZigzag());
-            case 56 -> new Renewed(Fields.slot(in), SlotNumber.readAll(in));
-            default -> throw new MalformedMessageException("unknown result type " + type);
-        };
     }
 }

@@ -53,6 +53,19 @@ public record KeyUse(
         void copiedEntries(OwnershipCommand.CopyPart part);
     }
 
+    /** Requires every command to declare how it uses keys, either in its own method or by implementing {@link None}. */
+    public interface Declared {
+        KeyUse keyUse();
+    }
+
+    /** A command whose use of keys is always {@link #NONE}. */
+    public interface None extends Declared {
+        @Override
+        default KeyUse keyUse() {
+            return NONE;
+        }
+    }
+
     /** For a command that uses only the state of the services, which is always in memory and is never locked. */
     static final KeyUse NONE = ofLookups(KeyUse::noLookups);
 

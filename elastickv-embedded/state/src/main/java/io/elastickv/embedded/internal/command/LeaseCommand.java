@@ -13,7 +13,8 @@ import java.util.List;
  * <p>The application's locks use this command only until cluster version 3 is active. The internal lock for evicting
  * map entries always uses this command.
  */
-public record LeaseCommand(int slot, byte[] name, Action action, Ticket ticket) implements CoordinationCommand {
+public record LeaseCommand(int slot, byte[] name, Action action, Ticket ticket)
+        implements CoordinationCommand, KeyUse.None {
     public static final int MAX_NAME_BYTES = 1024;
 
     private static final List<Action> ACTIONS = List.of(Action.TRY, Action.QUEUE, Action.RENEW, Action.RELEASE);
@@ -27,11 +28,6 @@ public record LeaseCommand(int slot, byte[] name, Action action, Ticket ticket) 
         QUEUE,
         RENEW,
         RELEASE
-    }
-
-    @Override
-    public KeyUse keyUse() {
-        return KeyUse.NONE;
     }
 
     @Override

@@ -22,18 +22,13 @@ import java.util.List;
  *     store the age as a limit. The age is measured by the timestamps in the shard's log.
  */
 public record LimitHistory(int slot, String node, List<String> replicas, long maxBytes, long maxAgeMillis)
-        implements HistoryCommand {
+        implements HistoryCommand, KeyUse.None {
 
     /**
      * The value of {@code maxBytes} that means "this node sets no limit". A node sends this value if it has enough
      * memory for the largest watch history that a shard ever keeps.
      */
     public static final long UNLIMITED = Long.MAX_VALUE;
-
-    @Override
-    public KeyUse keyUse() {
-        return KeyUse.NONE;
-    }
 
     @Override
     public CommandResult applyTo(Handler handler) {

@@ -13,12 +13,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
  *   <li>All watches are told to reload the current state, because they may have seen changes that are now lost.
  * </ul>
  */
-public record LossMarker(long millis) implements Command.OnShard {
-    @Override
-    public KeyUse keyUse() {
-        return KeyUse.NONE;
-    }
-
+public record LossMarker(long millis) implements Command.OnShard, KeyUse.None {
     @Override
     public CommandResult applyTo(Handler handler) {
         return handler.apply(this);

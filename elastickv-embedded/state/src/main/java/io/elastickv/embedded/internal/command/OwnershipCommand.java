@@ -37,7 +37,7 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * @param configuration the initial Raft configuration of the new shard, as encoded by the Raft layer
      */
     record SplitShard(long expectedEpoch, long epoch, int firstSlot, int newShard, long newEpoch, byte[] configuration)
-            implements OwnershipCommand {
+            implements OwnershipCommand, KeyUse.None {
 
         /** Validates the slot, the shard ID and the length of the configuration. */
         public SplitShard {
@@ -49,11 +49,6 @@ public sealed interface OwnershipCommand extends Command.OnShard {
                 throw new IllegalArgumentException(
                         "the configuration is too large (" + configuration.length + " bytes)");
             }
-        }
-
-        @Override
-        public KeyUse keyUse() {
-            return KeyUse.NONE;
         }
 
         @Override
@@ -102,15 +97,11 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * @param last the last slot to hand over
      * @param to the shard that receives the slots
      */
-    record GiveSlots(long expectedEpoch, long epoch, int first, int last, int to) implements OwnershipCommand {
+    record GiveSlots(long expectedEpoch, long epoch, int first, int last, int to)
+            implements OwnershipCommand, KeyUse.None {
 
         public GiveSlots {
-            checkSlots(first, last);
-        }
-
-        @Override
-        public KeyUse keyUse() {
-            return KeyUse.NONE;
+            Fields.checkSlots(first, last);
         }
 
         @Override
@@ -149,15 +140,11 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * @param last the last slot to take over
      * @param piece the merge chunk with the entries of the slots
      */
-    record AbsorbSlots(int from, long epoch, int first, int last, MergeChunk piece) implements OwnershipCommand {
+    record AbsorbSlots(int from, long epoch, int first, int last, MergeChunk piece)
+            implements OwnershipCommand, KeyUse.None {
 
         public AbsorbSlots {
-            checkSlots(first, last);
-        }
-
-        @Override
-        public KeyUse keyUse() {
-            return KeyUse.NONE;
+            Fields.checkSlots(first, last);
         }
 
         @Override
@@ -204,12 +191,8 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * @param isLast whether this is the last part
      * @param slots the slots, with this part of the data
      */
-    record AbsorbPart(long attempt, int number, boolean isLast, AbsorbSlots slots) implements OwnershipCommand {
-
-        @Override
-        public KeyUse keyUse() {
-            return KeyUse.NONE;
-        }
+    record AbsorbPart(long attempt, int number, boolean isLast, AbsorbSlots slots)
+            implements OwnershipCommand, KeyUse.None {
 
         @Override
         public CommandResult applyTo(Handler handler) {
@@ -331,12 +314,7 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * Deletes the data that the {@link CopyPart} commands of an unfinished attempt have stored. The result is
      * {@link CommandResult.Done}, even if the shard holds no data of that attempt. Requires cluster version 3.
      */
-    record DiscardCopy(CopyId id) implements OwnershipCommand {
-        @Override
-        public KeyUse keyUse() {
-            return KeyUse.NONE;
-        }
-
+    record DiscardCopy(CopyId id) implements OwnershipCommand, KeyUse.None {
         @Override
         public CommandResult applyTo(Handler handler) {
             return handler.apply(this);
@@ -359,12 +337,7 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      *
      * @param epoch the epoch of the {@link GiveSlots} command
      */
-    record DropSlots(long epoch) implements OwnershipCommand {
-        @Override
-        public KeyUse keyUse() {
-            return KeyUse.NONE;
-        }
-
+    record DropSlots(long epoch) implements OwnershipCommand, KeyUse.None {
         @Override
         public CommandResult applyTo(Handler handler) {
             return handler.apply(this);
@@ -387,12 +360,7 @@ public sealed interface OwnershipCommand extends Command.OnShard {
      * @param expectedEpoch the shard's epoch before the command
      * @param epoch the shard's epoch after the command
      */
-    record RaiseEpoch(long expectedEpoch, long epoch) implements OwnershipCommand {
-        @Override
-        public KeyUse keyUse() {
-            return KeyUse.NONE;
-        }
-
+    record RaiseEpoch(long expectedEpoch, long epoch) implements OwnershipCommand, KeyUse.None {
         @Override
         public CommandResult applyTo(Handler handler) {
             return handler.apply(this);
@@ -403,12 +371,6 @@ public sealed interface OwnershipCommand extends Command.OnShard {
             out.putType(16);
             out.putVarint(expectedEpoch);
             out.putVarint(epoch);
-        }
-    }
-
-    private static void checkSlots(int first, int last) {
-        if (first < 0 || first > last || last >= ScanPosition.SLOTS) {
-            throw new IllegalArgumentException("invalid slot range " + first + " to " + last);
         }
     }
 }

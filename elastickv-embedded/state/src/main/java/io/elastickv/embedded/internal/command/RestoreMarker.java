@@ -18,12 +18,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
  * <p>The fencing tokens of locks are derived from version numbers. Tokens that are issued after a restore are therefore
  * also higher than those issued before the backup.
  */
-public record RestoreMarker(int slot, long millis) implements Command.OnSlot, StateChange {
-    @Override
-    public KeyUse keyUse() {
-        return KeyUse.NONE;
-    }
-
+public record RestoreMarker(int slot, long millis) implements Command.OnSlot, StateChange, KeyUse.None {
     @Override
     public CommandResult applyTo(Handler handler) {
         return handler.apply(this);

@@ -90,10 +90,6 @@ public sealed interface TransactionCommand extends Command.OnSlot {
             out.putType(40);
             batch.writeBody(out.put(id).putVarint(slot));
         }
-
-        static Prepare read(ByteReader in) {
-            return new Prepare(TransactionId.read(in), Fields.slot(in), Command.AtomicBatch.read(in));
-        }
     }
 
     /**
@@ -137,25 +133,16 @@ public sealed interface TransactionCommand extends Command.OnSlot {
             out.putType(41);
             batch.writeBody(putSlots(out.put(id), preparedSlots));
         }
-
-        static Commit read(ByteReader in) {
-            return new Commit(TransactionId.read(in), readSlots(in), Command.AtomicBatch.read(in));
-        }
     }
 
     /**
      * Looks up the decision on a transaction. If {@code abort} is true, an undecided transaction is aborted. The result
      * is {@link TransactionResult.Decided}.
      */
-    record Resolve(TransactionId id, boolean abort) implements TransactionCommand {
+    record Resolve(TransactionId id, boolean abort) implements TransactionCommand, KeyUse.None {
         @Override
         public int slot() {
             return id.primarySlot();
-        }
-
-        @Override
-        public KeyUse keyUse() {
-            return KeyUse.NONE;
         }
 
         @Override
@@ -207,15 +194,10 @@ public sealed interface TransactionCommand extends Command.OnSlot {
      * Deletes the record that a transaction has committed. Sent after every prepared slot has applied its part of the
      * transaction. The result is {@link CommandResult.Done}.
      */
-    record Forget(TransactionId id) implements TransactionCommand {
+    record Forget(TransactionId id) implements TransactionCommand, KeyUse.None {
         @Override
         public int slot() {
             return id.primarySlot();
-        }
-
-        @Override
-        public KeyUse keyUse() {
-            return KeyUse.NONE;
         }
 
         @Override
@@ -375,15 +357,10 @@ public sealed interface TransactionCommand extends Command.OnSlot {
      * @param finished the transactions that all slots have applied, whose commit records can be deleted
      */
     record Heartbeat(int slot, List<TransactionId> running, List<TransactionId> finished)
-            implements TransactionCommand {
+            implements TransactionCommand, KeyUse.None {
         @Override
         public @Nullable TransactionId id() {
             return null;
-        }
-
-        @Override
-        public KeyUse keyUse() {
-            return KeyUse.NONE;
         }
 
         @Override
@@ -426,8 +403,8 @@ public sealed interface TransactionCommand extends Command.OnSlot {
     /** Reads the fields of the command with the given type code. */
     static TransactionCommand read(int type, ByteReader in) {
         return switch (type) {
-            case 40 -> Prepare.read(in);
-            case 41 -> Commit.read(in);
+            case 40 -> new Prepare(TransactionId.read(in), Fields.slot(in), Command.AtomicBatch.read(in));
+            case 41 -> new Commit(TransactionId.read(in), readSlots(in), Command.AtomicBatch.read(in));
             case 42 -> new Resolve(TransactionId.read(in), in.getBoolean());
             case 43 -> new Finish(TransactionId.read(in), Fields.slot(in), in.getBoolean());
             case 44 -> new Forget(TransactionId.read(in));

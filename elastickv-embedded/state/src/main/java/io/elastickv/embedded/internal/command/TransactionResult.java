@@ -1,9 +1,6 @@
 package io.elastickv.embedded.internal.command;
 
-import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.codec.MalformedMessageException;
-import io.elastickv.embedded.internal.command.field.Fields;
 
 /** The results of transaction commands. */
 public sealed interface TransactionResult extends CommandResult.OfService {
@@ -37,14 +34,5 @@ public sealed interface TransactionResult extends CommandResult.OfService {
             out.putType(48);
             out.putVarint(firstSlot).putVarint(lastSlot);
         }
-    }
-
-    /** Reads the fields of the result with the given type code. */
-    static TransactionResult read(int type, ByteReader in) {
-        return switch (type) {
-            case 41 -> new Decided(in.getBoolean(), in.getBoolean(), in.getVarint());
-            case 48 -> new Regroup(Fields.slot(in), Fields.slot(in));
-            default -> throw new MalformedMessageException("unknown result type " + type);
-        };
     }
 }

@@ -16,9 +16,7 @@ import io.elastickv.embedded.internal.codec.Writable;
 public record CopyId(int from, long epoch, int first, int last, long attempt) implements Writable {
 
     public CopyId {
-        if (first < 0 || first > last || last >= ScanPosition.SLOTS) {
-            throw new IllegalArgumentException("invalid slot range " + first + " to " + last);
-        }
+        Fields.checkSlots(first, last);
     }
 
     /** Returns whether the slot is one of the copied slots. */

@@ -33,4 +33,15 @@ public enum ExpiryRule {
     public static ExpiryRule read(ByteReader in) {
         return BY_CODE[in.getVarint(BY_CODE.length - 1)];
     }
+
+    /** Returns whether the rule allows changing an expiry time from {@code old} to {@code changed}. 0 means never. */
+    public boolean permits(long old, long changed) {
+        return switch (this) {
+            case ALWAYS -> true;
+            case IF_NONE -> old == 0;
+            case IF_ANY -> old != 0;
+            case IF_LATER -> old != 0 && (changed == 0 || changed > old);
+            case IF_EARLIER -> changed != 0 && (old == 0 || changed < old);
+        };
+    }
 }

@@ -33,6 +33,12 @@ public final class Fields {
         }
     }
 
+    public static void checkSlots(int first, int last) {
+        if (first < 0 || first > last || last >= ScanPosition.SLOTS) {
+            throw new IllegalArgumentException("invalid slot range " + first + " to " + last);
+        }
+    }
+
     /** Throws an {@link IllegalArgumentException} if the first slot of a range comes after the last slot. */
     public static void checkSlotOrder(int first, int last) {
         if (first > last) {

@@ -15,10 +15,7 @@ public record RemovedRange(int slot, byte[] from, byte @Nullable [] to) implemen
 
     @Override
     public void writeTo(ByteWriter out) {
-        out.putVarint(slot).putBytes(from).putBoolean(to != null);
-        if (to != null) {
-            out.putBytes(to);
-        }
+        KeyBounds.putOptional(out.putVarint(slot).putBytes(from), to);
     }
 
     public static RemovedRange read(ByteReader in) {

@@ -200,8 +200,10 @@ public sealed interface Query extends Encodable {
             case 7 -> new SlotKeys(Fields.slot(in), in.getVarint(Integer.MAX_VALUE));
             case 8 -> new RandomKey(in.getLong());
             case 9 -> new CountSlots(Fields.slot(in), Fields.slot(in));
-            case 10, 11, 32, 33 -> SlotQuery.read(type, in);
-            case 12, 18, 19, 20, 21 -> TransactionQuery.read(type, in);
+            case 10 -> SlotQuery.Entries.read(in);
+            case 11 -> SlotQuery.Changes.read(in);
+            case 12 -> new TransactionQuery.Observe(Fields.slot(in), Fields.keys(in), in.getBoolean(), in.getBoolean());
+            case 18 -> TransactionQuery.Read.read(in);
             case 13, 24, 25, 26, 27, 28 -> CoordinationQuery.read(type, in);
             case 14 -> RangeQuery.Page.read(in);
             case 15 -> RangeQuery.Count.read(in);

@@ -229,8 +229,11 @@ public sealed interface QueryResult extends Encodable {
             case 9 -> new Counted(in.getVarint(), Fields.slot(in));
             case 10 -> new TooLarge();
             case 11 -> new Blocked(Blocker.read(in));
-            case 12, 13, 32, 33 -> SlotAnswer.read(type, in);
-            case 14, 18, 19, 20, 21 -> TransactionAnswer.read(type, in);
+            case 12 -> SlotAnswer.Entries.read(in);
+            case 13 -> SlotAnswer.Changes.read(in);
+            case 14 -> TransactionAnswer.Observed.read(in);
+            case 18 -> TransactionAnswer.Found.read(in);
+            case 19 -> new TransactionAnswer.Divided(Fields.slot(in));
             case 15, 24, 25, 26, 27, 28 -> CoordinationAnswer.read(type, in);
             case 16 -> RangePage.read(in);
             case 34 -> InventoryAnswer.read(in);

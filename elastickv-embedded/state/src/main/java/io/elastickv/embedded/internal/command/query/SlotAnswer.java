@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.command.query;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.WatchCommand;
@@ -85,13 +84,4 @@ public sealed interface SlotAnswer extends QueryResult.OnSlot {
     /** The results for transactions and locks, which are declared in their own files. */
     sealed interface OfService extends SlotAnswer
             permits TransactionAnswer, CoordinationAnswer, InventoryAnswer, KeyWaitAnswer {}
-
-    /** Reads the fields of the query result with the given type code. */
-    static SlotAnswer read(int type, ByteReader in) {
-        return switch (type) {
-            case 12 -> Entries.read(in);
-            case 13 -> Changes.read(in);
-            default -> throw new MalformedMessageException("unknown query result type " + type);
-        };
-    }
 }

@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.command.query;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.command.field.CursorRange;
 import io.elastickv.embedded.internal.command.field.Fields;
 import io.elastickv.embedded.internal.command.field.KeySelector;
@@ -73,13 +72,4 @@ public sealed interface SlotQuery extends Query.OnSlot {
     /** The queries that are declared in their own files. */
     sealed interface OfService extends SlotQuery
             permits TransactionQuery, CoordinationQuery, InventoryQuery, KeyWaitQuery {}
-
-    /** Reads the fields of the query with the given type code. */
-    static SlotQuery read(int type, ByteReader in) {
-        return switch (type) {
-            case 10 -> Entries.read(in);
-            case 11 -> Changes.read(in);
-            default -> throw new MalformedMessageException("unknown query type " + type);
-        };
-    }
 }

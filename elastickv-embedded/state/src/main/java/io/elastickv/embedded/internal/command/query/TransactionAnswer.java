@@ -2,10 +2,8 @@ package io.elastickv.embedded.internal.command.query;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.command.field.CommandLimits;
-import io.elastickv.embedded.internal.command.field.Fields;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import java.util.Arrays;
 import java.util.List;
@@ -156,15 +154,5 @@ public sealed interface TransactionAnswer extends SlotAnswer.OfService {
             out.putType(19);
             out.putVarint(lastSlot);
         }
-    }
-
-    /** Reads the fields of the query result with the given type code. */
-    static TransactionAnswer read(int type, ByteReader in) {
-        return switch (type) {
-            case 14 -> Observed.read(in);
-            case 18 -> Found.read(in);
-            case 19 -> new Divided(Fields.slot(in));
-            default -> throw new MalformedMessageException("unknown query result type " + type);
-        };
     }
 }

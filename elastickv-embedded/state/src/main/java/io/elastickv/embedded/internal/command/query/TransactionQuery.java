@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.command.query;
 
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.codec.MalformedMessageException;
 import io.elastickv.embedded.internal.codec.Writable;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.field.CommandLimits;
@@ -116,14 +115,5 @@ public sealed interface TransactionQuery extends SlotQuery.OfService {
         static Check read(ByteReader in) {
             return new Check(new Command.Requirement(Fields.key(in), Precondition.read(in)), in.getZigzag());
         }
-    }
-
-    /** Reads the fields of the query with the given type code. */
-    static TransactionQuery read(int type, ByteReader in) {
-        return switch (type) {
-            case 12 -> new Observe(Fields.slot(in), Fields.keys(in), in.getBoolean(), in.getBoolean());
-            case 18 -> Read.read(in);
-            default -> throw new MalformedMessageException("unknown query type " + type);
-        };
     }
 }
