@@ -51,7 +51,7 @@ final class EntryWriter {
     @Nullable
     EntryInfo set(SlotState slot, byte[] key, @Nullable StoredValue entry) {
         EntryInfo old = new SlotRows(contents, slot, false).describe(key);
-        EntryInfo info = entry == null ? null : Rows.infoOf(entry);
+        EntryInfo info = EntryInfo.of(entry);
         if (old == null && info == null) {
             return null;
         }

@@ -4,7 +4,7 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.files.FileTrees;
 import io.elastickv.embedded.internal.storage.StoreCapture;
-import io.elastickv.embedded.internal.storage.checkpoint.CaptureFailedException;
+import io.elastickv.embedded.internal.storage.checkpoint.AbstractPart;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointOutput;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointSource;
@@ -22,34 +22,28 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A snapshot of a store. The snapshot keeps old entries on disk, and so needs no memory limit. */
-final class RocksCapture implements StoreCapture {
+final class RocksCapture extends StoreCapture {
     private static final int STEP_BYTES = 512 << 10;
 
-    private final List<Part> parts = new ArrayList<>();
-    private final long keys;
-    private final long logTimeMillis;
+    private final List<AbstractPart> parts = new ArrayList<>();
     private final long lastChange;
     private Runnable release = () -> {};
-    private volatile @Nullable String failure;
-    private volatile boolean closed;
 
     private RocksCapture(Contents contents, long lastChange) {
-        this.keys = contents.totals.keys;
-        this.logTimeMillis = contents.logTimeMillis;
+        super(contents.totals.keys, contents.logTimeMillis);
         this.lastChange = lastChange;
     }
 
     /** Opens a snapshot that lists the entries, in the buckets of the other storages. The caller holds the lock. */
     static RocksCapture ofEntries(Contents contents, long lastChange) {
         RocksCapture capture = new RocksCapture(contents, lastChange);
-        if (capture.keys > 0) {
+        if (capture.keys() > 0) {
             Source.Pinned snapshot = contents.database().pin();
             capture.release = snapshot::close;
             for (int first = contents.first; first <= contents.last(); ) {
@@ -67,7 +61,7 @@ final class RocksCapture implements StoreCapture {
     /** Opens a snapshot that consists of the database's files and the counters. The caller holds the lock. */
     static RocksCapture ofFiles(Contents contents, long lastChange, Consumer<Image> onLinked) {
         RocksCapture capture = new RocksCapture(contents, lastChange);
-        if (capture.keys > 0) {
+        if (capture.keys() > 0) {
             int format = contents.node.format.isSecond() ? DiskFormat.SECOND : DiskFormat.FIRST;
             byte[] counters = ByteWriter.encode(out -> {
                 out.putBoolean(contents.hasForeignRows);
@@ -143,103 +137,18 @@ final class RocksCapture implements StoreCapture {
     }
 
     @Override
-    public long keys() {
-        return keys;
-    }
-
-    @Override
-    public long logTimeMillis() {
-        return logTimeMillis;
-    }
-
-    @Override
-    public @Nullable String failure() {
-        return failure;
-    }
-
-    boolean isOpen() {
-        return !closed;
-    }
-
-    void fail(String why) {
-        if (!closed) {
-            failure = why;
-            close();
-        }
-    }
-
-    @Override
-    public void checkAlive() throws CaptureFailedException {
-        if (closed) {
-            throw abandoned(Objects.requireNonNullElse(failure, "the capture was closed"));
-        }
-    }
-
-    private static CaptureFailedException abandoned(String why) {
-        return new CaptureFailedException("a checkpoint was abandoned: " + why);
-    }
-
-    @Override
-    public long heldBytes() {
-        return 0;
-    }
-
-    @Override
-    public void close() {
-        closed = true;
+    protected void release() {
         release.run();
     }
 
-    private abstract class Part implements CheckpointSource.Part {
-        private final CheckpointFile.Kind kind;
-        private final SlotSpan slots;
-        private final long count;
-
-        Part(CheckpointFile.Kind kind, SlotSpan slots, long count) {
-            this.kind = kind;
-            this.slots = slots;
-            this.count = count;
-        }
-
-        @Override
-        public CheckpointFile.Kind kind() {
-            return kind;
-        }
-
-        @Override
-        public SlotSpan slots() {
-            return slots;
-        }
-
-        @Override
-        public long lastChange() {
-            return lastChange;
-        }
-
-        @Override
-        public long keys() {
-            return count;
-        }
-
-        @Override
-        public void release() {
-            // The parts share their resources, which closing the capture releases.
-        }
-    }
-
-    private final class Entries extends Part {
+    private final class Entries extends AbstractPart {
         private final Source snapshot;
         private byte @Nullable [] position;
 
         Entries(SlotSpan slots, long count, Source snapshot) {
-            super(CheckpointFile.Kind.BUCKET, slots, count);
+            super(CheckpointFile.Kind.BUCKET, slots, RocksCapture.this.lastChange, count);
             this.snapshot = snapshot;
             this.position = Rows.startOf(slots.first());
-        }
-
-        @Override
-        public boolean step(CheckpointOutput out) throws IOException {
-            return stepEntries(out);
         }
 
         @Override
@@ -263,14 +172,14 @@ final class RocksCapture implements StoreCapture {
         }
     }
 
-    private final class Tables extends Part {
+    private final class Tables extends AbstractPart {
         private final int format;
         private final byte[] counters;
         private final CompletableFuture<Image> image;
         private final Consumer<Image> onLinked;
 
         Tables(SlotSpan slots, int format, byte[] counters, CompletableFuture<Image> image, Consumer<Image> onLinked) {
-            super(CheckpointFile.Kind.DATABASE, slots, keys);
+            super(CheckpointFile.Kind.DATABASE, slots, RocksCapture.this.lastChange, RocksCapture.this.keys());
             this.format = format;
             this.counters = counters;
             this.image = image;

@@ -44,9 +44,7 @@ public final class RocksLoader implements StoreLoader {
         } catch (CorruptStoreException e) {
             throw in.damaged(String.valueOf(e.getMessage()));
         }
-        while (in.hasMore()) {
-            in.getByte(); // The other store computes its own counters.
-        }
+        in.skipRest(); // The other store computes its own counters.
     }
 
     private static int readFormat(CheckpointInput in) throws IOException {
@@ -160,13 +158,7 @@ public final class RocksLoader implements StoreLoader {
 
         @Override
         public void end(CheckpointInput in) throws IOException {
-            if (misplaced > 0) {
-                throw in.damaged("the file contains " + misplaced + " keys outside the slots " + file.slots());
-            }
-            long keys = contents.sum(first, last, slot -> slot.counts.keys);
-            if (keys != file.keys()) {
-                throw in.damaged("the file contains " + keys + " keys, but the manifest lists " + file.keys());
-            }
+            in.expectKeys(contents.sum(first, last, slot -> slot.counts.keys), misplaced);
             contents.node.trust(file.slots());
         }
     }

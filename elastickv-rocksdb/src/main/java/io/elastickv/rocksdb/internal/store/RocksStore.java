@@ -200,14 +200,14 @@ public final class RocksStore implements ShardStore {
         return contents.locked(() -> {
             checkKept(contents.first);
             RocksCapture opened = RocksCapture.ofEntries(contents, commandIndex);
-            exports.removeIf(export -> !export.isOpen());
+            exports.removeIf(StoreCapture::isOver);
             exports.add(opened);
             return opened;
         });
     }
 
     private boolean hasSnapshot() {
-        return isCapturing() || exports.stream().anyMatch(RocksCapture::isOpen);
+        return isCapturing() || exports.stream().anyMatch(export -> !export.isOver());
     }
 
     private StoreCapture begin(Supplier<RocksCapture> open) {
@@ -225,7 +225,7 @@ public final class RocksStore implements ShardStore {
     @Override
     public boolean isCapturing() {
         RocksCapture present = capture;
-        return present != null && present.isOpen();
+        return present != null && !present.isOver();
     }
 
     @Override
@@ -332,7 +332,7 @@ public final class RocksStore implements ShardStore {
             });
         });
         for (int slot : withExpired) {
-            count += read(slot, view -> view.count(keys) - view.countExpired(keys, nowMillis));
+            count += read(slot, view -> view.countLive(keys, nowMillis));
         }
         return count;
     }

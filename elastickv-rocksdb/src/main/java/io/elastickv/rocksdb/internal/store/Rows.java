@@ -134,8 +134,4 @@ enum Rows {
         ByteReader in = ByteReader.from(ByteBuffer.wrap(bytes));
         return new EntryInfo(in.getVarint(), in.getVarint(), (int) in.getVarint());
     }
-
-    static EntryInfo infoOf(StoredValue entry) {
-        return new EntryInfo(entry.version(), entry.expiresAtMillis(), entry.value().length);
-    }
 }

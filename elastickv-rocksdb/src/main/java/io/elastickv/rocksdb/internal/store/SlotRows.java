@@ -139,11 +139,7 @@ final class SlotRows implements SlotReader, AutoCloseable {
 
     @Override
     public @Nullable EntryInfo describe(byte[] key) {
-        if (SlotState.isResident(key)) {
-            StoredValue entry = get(key);
-            return entry == null ? null : Rows.infoOf(entry);
-        }
-        return describeStored(key);
+        return SlotState.isResident(key) ? EntryInfo.of(get(key)) : describeStored(key);
     }
 
     private @Nullable EntryInfo describeStored(byte[] key) {

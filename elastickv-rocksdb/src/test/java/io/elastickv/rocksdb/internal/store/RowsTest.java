@@ -47,7 +47,7 @@ class RowsTest {
 
         assertThat(Rows.encode(entry)).isEqualTo(value);
         assertThat(Rows.encode(Rows.decodeValue(value))).isEqualTo(value);
-        assertThat(Rows.encode(Rows.infoOf(entry))).isEqualTo(info);
+        assertThat(Rows.encode(EntryInfo.of(entry))).isEqualTo(info);
         assertThat(Rows.decodeInfo(info)).isEqualTo(new EntryInfo(300, 5, 2));
     }
 

@@ -216,7 +216,7 @@ public final class FieldTable {
                 prefetchBuckets(next, (count - visited) / (size / buckets));
             }
             byte[] contents = read(bucket);
-            pages.prefetch(links(contents));
+            pages.prefetch(Node.links(contents));
             // If buckets were merged since the previous call, the cursor can point into the middle of a bucket.
             boolean partial = next != firstHash(bucket);
             for (Node node = new Node(contents); node.next(); ) {
@@ -330,16 +330,6 @@ public final class FieldTable {
             hash = firstHashAfter(bucketOf(hash));
         }
         pages.prefetch(numbers);
-    }
-
-    private static List<Long> links(byte[] bucket) {
-        List<Long> numbers = new ArrayList<>();
-        for (Node node = new Node(bucket); node.next(); ) {
-            if (node.page != 0) {
-                numbers.add(node.page);
-            }
-        }
-        return numbers;
     }
 
     /** Moves a cursor to the entry or link of a field. Returns false, at the bucket's end, if there is none. */

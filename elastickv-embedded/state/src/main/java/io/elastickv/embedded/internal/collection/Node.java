@@ -1,7 +1,9 @@
 package io.elastickv.embedded.internal.collection;
 
 import io.elastickv.embedded.internal.codec.Varints;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * A cursor over the entries of an encoded node. A node is an immutable byte array that is searched in place and changed
@@ -138,6 +140,17 @@ final class Node extends Input {
             total += cursor.count;
         }
         return total;
+    }
+
+    /** Returns the numbers of the pages to which the entries of a node link. */
+    static List<Long> links(byte[] node) {
+        List<Long> numbers = new ArrayList<>();
+        for (Node cursor = new Node(node); cursor.next(); ) {
+            if (cursor.page != 0) {
+                numbers.add(cursor.page);
+            }
+        }
+        return numbers;
     }
 
     static byte[] encode(byte[] key, byte[] value) {

@@ -166,12 +166,7 @@ final class Pages {
 
     /** Copies the pages under the links of a node to another collection, in which they keep their numbers. */
     void copyLinked(byte[] parent, Pages target) {
-        List<Long> numbers = new ArrayList<>();
-        for (Node node = new Node(parent); node.next(); ) {
-            if (node.page != 0) {
-                numbers.add(node.page);
-            }
-        }
+        List<Long> numbers = Node.links(parent);
         prefetch(numbers);
         for (long number : numbers) {
             byte[] child = get(number, Math.max(0, parent[0] - 1));

@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.servicestate;
 
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.field.ExpiryChange;
-import io.elastickv.embedded.internal.command.field.ExpiryRule;
 import io.elastickv.embedded.internal.storage.Timed;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,7 +43,7 @@ public final class PendingWrites {
                 value = put.value();
             } else if (step instanceof Command.Expire expire) {
                 long changed = ExpiryChange.timeAfter(expire.expiry(), expiry, preparedMillis);
-                expiry = permits(expire.rule(), expiry, changed) ? changed : expiry;
+                expiry = expire.rule().permits(expiry, changed) ? changed : expiry;
             }
             if (step instanceof Command.Delete || expiry == ExpiryChange.EXPIRED_ALREADY) {
                 value = null;
@@ -53,15 +52,5 @@ public final class PendingWrites {
         if (value != null) {
             visitor.entry(steps.get(0).key().clone(), value.clone(), expiry);
         }
-    }
-
-    private static boolean permits(ExpiryRule rule, long old, long changed) {
-        return switch (rule) {
-            case ALWAYS -> true;
-            case IF_NONE -> old == 0;
-            case IF_ANY -> old != 0;
-            case IF_LATER -> old != 0 && (changed == 0 || changed > old);
-            case IF_EARLIER -> changed != 0 && (old == 0 || changed < old);
-        };
     }
 }

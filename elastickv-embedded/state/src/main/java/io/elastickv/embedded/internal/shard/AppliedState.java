@@ -100,6 +100,11 @@ public final class AppliedState {
         return new AppliedState(newEpoch, slots, entries, sessions, meter, versionOffset, away, system);
     }
 
+    /** Returns a state with the same slots and entries, whose services load their state from the store again. */
+    AppliedState rebuilt(long newEpoch, long newVersionOffset) {
+        return new AppliedState(newEpoch, owned, store, sessions, meter, newVersionOffset, given, null);
+    }
+
     boolean isPlaceholder() {
         return placeholder;
     }
@@ -172,7 +177,7 @@ public final class AppliedState {
     void close() {
         store.close();
         if (given != null) {
-            given.close();
+            given.store().close();
         }
     }
 }

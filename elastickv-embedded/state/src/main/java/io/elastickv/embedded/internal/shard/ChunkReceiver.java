@@ -10,7 +10,6 @@ import io.elastickv.embedded.internal.command.field.CopyId;
 import io.elastickv.embedded.internal.command.field.RemovedRange;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.common.KeyInterval;
-import io.elastickv.embedded.internal.shard.meter.LoadMeter;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -25,13 +24,11 @@ final class ChunkReceiver {
     private static final CommandResult DONE = new CommandResult.Done();
 
     private final ShardStateMachine machine;
-    private final LoadMeter meter;
     private final Runnable ownerChanged;
 
     /** Creates a receiver that runs {@code ownerChanged} whenever the shard has taken over slots. */
-    ChunkReceiver(ShardStateMachine machine, LoadMeter meter, Runnable ownerChanged) {
+    ChunkReceiver(ShardStateMachine machine, Runnable ownerChanged) {
         this.machine = machine;
-        this.meter = meter;
         this.ownerChanged = ownerChanged;
     }
 
@@ -153,15 +150,11 @@ final class ChunkReceiver {
 
     private static void remove(ShardStore store, CopyPart part) {
         for (RemovedRange range : part.removedRanges()) {
-            store.beginWrite(range.slot());
-            store.removeRange(range.slot(), new KeyInterval(range.from(), range.to()));
-            store.endWrite(range.slot());
+            store.write(range.slot(), () -> store.removeRange(range.slot(), new KeyInterval(range.from(), range.to())));
         }
         for (byte[] key : part.removedKeys()) {
             int slot = KeySlot.of(key);
-            store.beginWrite(slot);
-            store.remove(slot, key);
-            store.endWrite(slot);
+            store.write(slot, () -> store.remove(slot, key));
         }
     }
 
@@ -169,9 +162,8 @@ final class ChunkReceiver {
         for (MergeChunk.Entry entry : entries) {
             int slot = KeySlot.of(entry.key());
             StoredValue value = entry.value();
-            store.beginWrite(slot);
-            store.put(slot, entry.key(), value.value(), value.version(), value.expiresAtMillis());
-            store.endWrite(slot);
+            store.write(
+                    slot, () -> store.put(slot, entry.key(), value.value(), value.version(), value.expiresAtMillis()));
         }
     }
 
@@ -193,8 +185,9 @@ final class ChunkReceiver {
         wide.store.advanceTime(time);
         wide.sessions.absorb(sessions, time);
         SlotRanges all = wide.owned.upTo(last);
-        meter.cover(all.first(), all.last());
-        AppliedState next = new AppliedState(epoch, all, wide.store, wide.sessions, meter, offset, null, wide.system);
+        wide.meter.cover(all.first(), all.last());
+        AppliedState next =
+                new AppliedState(epoch, all, wide.store, wide.sessions, wide.meter, offset, null, wide.system);
         next.system.entries.begin(index + offset, time);
         next.system.feeds.joinHistories();
         machine.replaceState(next);

@@ -19,7 +19,6 @@ import io.elastickv.embedded.internal.command.Patch;
 import io.elastickv.embedded.internal.command.RangeCommand;
 import io.elastickv.embedded.internal.command.field.CommandLimits;
 import io.elastickv.embedded.internal.command.field.ExpiryChange;
-import io.elastickv.embedded.internal.command.field.ExpiryRule;
 import io.elastickv.embedded.internal.command.field.Precondition;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.servicestate.KeyRanges;
@@ -32,6 +31,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,9 +81,7 @@ final class CommandExecutor {
 
             @Override
             public CommandResult apply(Increment increment) {
-                return onSlot(
-                        increment.key(),
-                        slot -> increment(version, now, slot, increment.key(), increment.delta(), ExpiryChange.NEVER));
+                return apply(new IncrementOrCreate(increment.key(), increment.delta(), ExpiryChange.NEVER));
             }
 
             @Override
@@ -155,11 +153,7 @@ final class CommandExecutor {
         });
     }
 
-    private interface SlotAction {
-        CommandResult run(int slot);
-    }
-
-    private CommandResult onSlot(byte[] key, SlotAction action) {
+    private CommandResult onSlot(byte[] key, IntFunction<CommandResult> action) {
         int slot = KeySlot.of(key);
         if (!owned.contains(slot)) {
             return wrongShard;
@@ -172,7 +166,7 @@ final class CommandExecutor {
      * Runs the action on the slot (hash partition) to which all the keys belong. If there are no keys, the action runs
      * on the lowest slot that this shard owns.
      */
-    private CommandResult onSlotOfAll(List<byte[]> keys, SlotAction action) {
+    private CommandResult onSlotOfAll(List<byte[]> keys, IntFunction<CommandResult> action) {
         if (owned.isEmpty()) {
             return wrongShard;
         }
@@ -195,9 +189,9 @@ final class CommandExecutor {
      * action throws, {@code endWrite} is deliberately skipped. The slot then stays marked, so readers never see the
      * partial write.
      */
-    private CommandResult bracket(int slot, SlotAction action) {
+    private CommandResult bracket(int slot, IntFunction<CommandResult> action) {
         store.beginWrite(slot);
-        CommandResult result = action.run(slot);
+        CommandResult result = action.apply(slot);
         store.endWrite(slot);
         return result;
     }
@@ -212,7 +206,7 @@ final class CommandExecutor {
         EntryInfo present;
         if (put.returnPrevious() || put.condition() instanceof Precondition.ValueIs) {
             previous = unlessExpired(store.get(slot, put.key()), now);
-            present = infoOf(previous);
+            present = EntryInfo.of(previous);
         } else {
             present = unlessExpired(store.describe(slot, put.key()), now);
         }
@@ -241,7 +235,7 @@ final class CommandExecutor {
         EntryInfo present;
         if (delete.returnPrevious() || delete.condition() instanceof Precondition.ValueIs) {
             previous = unlessExpired(store.get(slot, delete.key()), now);
-            present = infoOf(previous);
+            present = EntryInfo.of(previous);
         } else {
             present = unlessExpired(store.describe(slot, delete.key()), now);
         }
@@ -258,23 +252,18 @@ final class CommandExecutor {
     }
 
     private CommandResult increment(long index, long now, int slot, IncrementOrCreate increment) {
-        return increment(index, now, slot, increment.key(), increment.delta(), increment.expiryOfNew());
-    }
-
-    private CommandResult increment(long index, long now, int slot, byte[] key, long delta, ExpiryChange expiryOfNew) {
+        byte[] key = increment.key();
         StoredValue present = unlessExpired(store.get(slot, key), now);
-        long value;
+        long sum;
         try {
-            value = present == null ? 0 : DecimalIntegers.parse(present.value());
-        } catch (DecimalIntegers.NotAnIntegerException e) {
+            sum = Math.addExact(present == null ? 0 : DecimalIntegers.parse(present.value()), increment.delta());
+        } catch (NumberFormatException e) {
             return NOT_AN_INTEGER;
-        }
-        long sum = value + delta;
-        if (((value ^ sum) & (delta ^ sum)) < 0) {
+        } catch (ArithmeticException e) {
             return OVERFLOW;
         }
         long expiresAtMillis =
-                present == null ? ExpiryChange.timeAfter(expiryOfNew, 0, now) : present.expiresAtMillis();
+                present == null ? ExpiryChange.timeAfter(increment.expiryOfNew(), 0, now) : present.expiresAtMillis();
         if (expiresAtMillis == ExpiryChange.EXPIRED_ALREADY) {
             system.remove(slot, key);
         } else {
@@ -290,7 +279,7 @@ final class CommandExecutor {
         }
         long old = present.expiresAtMillis();
         long changed = ExpiryChange.timeAfter(expire.expiry(), old, now);
-        if (!holds(expire.rule(), old, changed)) {
+        if (!expire.rule().permits(old, changed)) {
             return false;
         }
         if (changed == ExpiryChange.EXPIRED_ALREADY) {
@@ -368,7 +357,7 @@ final class CommandExecutor {
         }
         if (requirement.condition() instanceof Precondition.ValueIs) {
             StoredValue value = unlessExpired(store.get(slot, requirement.key()), now);
-            return holds(requirement.condition(), infoOf(value), value);
+            return holds(requirement.condition(), EntryInfo.of(value), value);
         }
         return holds(requirement.condition(), unlessExpired(store.describe(slot, requirement.key()), now), null);
     }
@@ -421,9 +410,7 @@ final class CommandExecutor {
             }
             EntryInfo present = store.describe(slot, key);
             if (present != null && Timed.isExpired(present.expiresAtMillis(), now)) {
-                store.beginWrite(slot);
-                system.remove(slot, key);
-                store.endWrite(slot);
+                store.write(slot, () -> system.remove(slot, key));
                 evicted++;
             }
         }
@@ -440,16 +427,6 @@ final class CommandExecutor {
             }
         }
         return new Count(deleted);
-    }
-
-    private static boolean holds(ExpiryRule rule, long old, long changed) {
-        return switch (rule) {
-            case ALWAYS -> true;
-            case IF_NONE -> old == 0;
-            case IF_ANY -> old != 0;
-            case IF_LATER -> old != 0 && (changed == 0 || changed > old);
-            case IF_EARLIER -> changed != 0 && (old == 0 || changed < old);
-        };
     }
 
     /** Evaluates a precondition. {@code value} is needed only for {@link Precondition.ValueIs}. */
@@ -482,10 +459,6 @@ final class CommandExecutor {
 
     private static @Nullable EntryInfo unlessExpired(@Nullable EntryInfo entry, long now) {
         return entry == null || Timed.isExpired(entry.expiresAtMillis(), now) ? null : entry;
-    }
-
-    private static @Nullable EntryInfo infoOf(@Nullable StoredValue value) {
-        return value == null ? null : new EntryInfo(value.version(), value.expiresAtMillis(), value.value().length);
     }
 
     private static boolean existed(long expiresAtMillis, long now) {

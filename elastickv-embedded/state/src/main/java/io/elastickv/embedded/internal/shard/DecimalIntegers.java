@@ -2,6 +2,8 @@ package io.elastickv.embedded.internal.shard;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import java.util.Arrays;
+
 /**
  * Parses and formats 64-bit integers as decimal text. Parsing is as strict as in Redis: it rejects a plus sign, leading
  * zeros, spaces and "-0".
@@ -10,43 +12,17 @@ final class DecimalIntegers {
 
     static final int MAX_LENGTH = 20;
 
-    /** Thrown if a text is not a valid integer. */
-    static final class NotAnIntegerException extends Exception {
-        private NotAnIntegerException() {
-            super("not a decimal 64-bit integer", null, false, false);
-        }
-    }
-
     private DecimalIntegers() {}
 
-    static long parse(byte[] text) throws NotAnIntegerException {
-        if (text.length == 0 || text.length > MAX_LENGTH) {
-            throw new NotAnIntegerException();
-        }
-        if (text.length == 1 && text[0] == '0') {
-            return 0;
-        }
-        boolean negative = text[0] == '-';
-        int at = negative ? 1 : 0;
-        if (at == text.length || text[at] < '1' || text[at] > '9') {
-            throw new NotAnIntegerException();
-        }
-        // Accumulate a negative number, because Long.MIN_VALUE has no positive counterpart.
-        long value = 0;
-        for (; at < text.length; at++) {
-            int digit = text[at] - '0';
-            if (digit < 0 || digit > 9 || value < Long.MIN_VALUE / 10) {
-                throw new NotAnIntegerException();
-            }
-            value = value * 10 - digit;
-            if (value > 0) {
-                throw new NotAnIntegerException();
+    /** Parses a text that {@link #format} can produce, and throws {@link NumberFormatException} for any other text. */
+    static long parse(byte[] text) {
+        if (text.length <= MAX_LENGTH) {
+            long value = Long.parseLong(new String(text, US_ASCII));
+            if (Arrays.equals(text, format(value))) {
+                return value;
             }
         }
-        if (!negative && value == Long.MIN_VALUE) {
-            throw new NotAnIntegerException();
-        }
-        return negative ? value : -value;
+        throw new NumberFormatException("not a decimal 64-bit integer");
     }
 
     static byte[] format(long value) {

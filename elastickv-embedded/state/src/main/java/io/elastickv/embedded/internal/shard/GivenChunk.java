@@ -20,10 +20,6 @@ record GivenChunk(GivenSlots slots, TrackedStore store) {
         return new SlotRange(slots.slots().first(), slots.slots().last());
     }
 
-    static GivenSlots of(long epoch, int first, int last, int to, long versionFloor) {
-        return new GivenSlots(epoch, new SlotSpan(first, last), to, versionFloor);
-    }
-
     /**
      * Reads from {@code store} all entries of the slots that this shard hands over in a merge. Returns the entries,
      * together with {@code logTimeMillis} and the client sessions, in the form that is sent to the receiving shard. May
@@ -33,10 +29,5 @@ record GivenChunk(GivenSlots slots, TrackedStore store) {
         SlotSpan span = slots.slots();
         List<MergeChunk.Entry> entries = ChunkReader.read(store, span.first(), span.last());
         return new MergeChunk(logTimeMillis, slots.versionFloor(), entries, sessions);
-    }
-
-    /** Frees the store. Blocks until its readers have finished. */
-    void close() {
-        store.close();
     }
 }

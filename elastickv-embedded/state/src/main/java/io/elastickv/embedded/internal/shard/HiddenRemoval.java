@@ -64,7 +64,7 @@ final class HiddenRemoval implements HiddenCommand.Handler {
             long live = 0;
             for (KeyInterval keys : store.read(slot, reader -> reader.intervalsOf(clear.space()))) {
                 disk.prepareRemoval(slot, keys);
-                live += store.read(slot, reader -> reader.count(keys) - reader.countExpired(keys, nowMillis));
+                live += store.read(slot, reader -> reader.countLive(keys, nowMillis));
             }
             if (clear.space() == HiddenKeys.VISIBLE) {
                 disk.prepareRemoval(slot, KeyInterval.withPrefix(MarkedKeys.PREFIX));
@@ -96,10 +96,8 @@ final class HiddenRemoval implements HiddenCommand.Handler {
         long live = 0;
         for (KeyInterval keys : store.read(slot, reader -> reader.intervalsOf(space))) {
             system.keyWaits.changed(slot, keys);
-            live += store.read(slot, reader -> reader.count(keys) - reader.countExpired(keys, nowMillis));
-            store.beginWrite(slot);
-            store.removeRange(slot, keys);
-            store.endWrite(slot);
+            live += store.read(slot, reader -> reader.countLive(keys, nowMillis));
+            store.write(slot, () -> store.removeRange(slot, keys));
         }
         if (space == HiddenKeys.VISIBLE) {
             MarkedKeys.unmarkAll(store, slot);

@@ -8,7 +8,6 @@ import io.elastickv.embedded.internal.command.query.RangeQuery;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.ShardStore;
-import io.elastickv.embedded.internal.storage.SlotReader;
 import io.elastickv.embedded.internal.storage.Timed;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.util.ArrayDeque;
@@ -52,12 +51,9 @@ final class MapRangeQueries {
     QueryResult count(RangeQuery.MapCount query) {
         int lastSlot = Math.min(query.lastSlot(), state.owned.endOfRun(query.slot()));
         long[] total = {0};
-        forEachSlot(query, lastSlot, slot -> total[0] += store.read(slot, reader -> countLive(reader, range)));
+        forEachSlot(
+                query, lastSlot, slot -> total[0] += store.read(slot, reader -> reader.countLive(range, nowMillis)));
         return new QueryResult.Counted(total[0], lastSlot);
-    }
-
-    private long countLive(SlotReader reader, KeyInterval keys) {
-        return reader.count(keys) - (reader.mayHaveExpired(nowMillis) ? reader.countExpired(keys, nowMillis) : 0);
     }
 
     QueryResult page(RangeQuery.MapPage query) {

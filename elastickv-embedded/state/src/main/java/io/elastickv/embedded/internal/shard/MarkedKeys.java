@@ -66,9 +66,7 @@ final class MarkedKeys {
     /** Removes all marks of a slot. Must be called outside a batch. */
     static void unmarkAll(ShardStore store, int slot) {
         if (hasMarks(store, slot)) {
-            store.beginWrite(slot);
-            store.removeRange(slot, KeyInterval.withPrefix(PREFIX));
-            store.endWrite(slot);
+            store.write(slot, () -> store.removeRange(slot, KeyInterval.withPrefix(PREFIX)));
         }
     }
 

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.command.StateChange;
 import io.elastickv.embedded.internal.shard.meter.LoadMeter;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
+import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -38,7 +39,7 @@ final class OwnershipExecutor {
         this.machine = machine;
         this.meter = meter;
         this.host = host;
-        this.receiver = new ChunkReceiver(machine, meter, () -> this.host.ownerChanged(machine));
+        this.receiver = new ChunkReceiver(machine, () -> this.host.ownerChanged(machine));
     }
 
     /** Returns the callback that creates the child replica when the shard splits. */
@@ -169,8 +170,8 @@ final class OwnershipExecutor {
     private CommandResult give(AppliedState present, long index, OwnershipCommand.GiveSlots give) {
         SlotRanges owned = present.owned;
         GivenChunk before = present.given;
-        GivenSlots slots =
-                GivenChunk.of(give.epoch(), give.first(), give.last(), give.to(), index + present.versionOffset);
+        GivenSlots slots = new GivenSlots(
+                give.epoch(), new SlotSpan(give.first(), give.last()), give.to(), index + present.versionOffset);
         if (before != null) {
             return isSame(before.slots(), slots) ? DONE : new CommandResult.WrongShard(present.epoch);
         }
@@ -204,15 +205,7 @@ final class OwnershipExecutor {
         }
         receiver.discardCopy(present);
         present.system.flush();
-        machine.replaceState(new AppliedState(
-                raise.epoch(),
-                present.owned,
-                present.store,
-                present.sessions,
-                meter,
-                present.versionOffset,
-                present.given,
-                null));
+        machine.replaceState(present.rebuilt(raise.epoch(), present.versionOffset));
         host.ownerChanged(machine);
         return DONE;
     }
@@ -243,8 +236,7 @@ final class OwnershipExecutor {
     private AppliedState raiseVersions(AppliedState present, long index, long now, long millis) {
         long offset = Math.max(present.versionOffset, TimeUnit.MILLISECONDS.toMicros(millis) - index);
         present.system.flush();
-        AppliedState next = new AppliedState(
-                present.epoch, present.owned, present.store, present.sessions, meter, offset, present.given, null);
+        AppliedState next = present.rebuilt(present.epoch, offset);
         next.arriving = present.arriving;
         next.setCopy(present.copy());
         next.system.entries.begin(index + offset, now);

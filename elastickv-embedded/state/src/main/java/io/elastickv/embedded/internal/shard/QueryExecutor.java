@@ -236,14 +236,6 @@ final class QueryExecutor {
         return key.length + (value == null ? 0 : value.value().length);
     }
 
-    private static long sizeOf(List<byte[]> keys) {
-        long bytes = 0;
-        for (byte[] key : keys) {
-            bytes += key.length;
-        }
-        return bytes;
-    }
-
     /**
      * Appends the value to {@code values}, or appends null if the value is absent or has expired.
      *
@@ -279,7 +271,8 @@ final class QueryExecutor {
         }
         int behindRun = owned.endOfRun(from.slot()) + 1;
         ScanResult found = store.scan(space, from.order(), ScanPosition.order(behindRun, 0), limit);
-        meter.scanned(from.slot(), sizeOf(found.keys()));
+        meter.scanned(
+                from.slot(), found.keys().stream().mapToLong(key -> key.length).sum());
         int slot = (int) (found.nextOrder() >>> 32);
         long next = slot == ScanPosition.SLOTS
                 ? 0

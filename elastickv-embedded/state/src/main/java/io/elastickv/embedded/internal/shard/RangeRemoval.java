@@ -64,9 +64,7 @@ final class RangeRemoval {
         long expired =
                 store.read(slot, reader -> reader.mayHaveExpired(nowMillis) ? reader.countExpired(keys, nowMillis) : 0);
         system.feeds.historiesOf(slot, keys).forEach(this::inform);
-        store.beginWrite(slot);
-        store.removeRange(slot, keys);
-        store.endWrite(slot);
+        store.write(slot, () -> store.removeRange(slot, keys));
         return stored - expired;
     }
 

@@ -62,6 +62,6 @@ final class ServiceExecutor {
         } else if (command instanceof TransactionCommand step) {
             return step.applyTo(transactions);
         }
-        return system.feeds.execute((HistoryCommand) command);
+        return ((HistoryCommand) command).applyTo(system.feeds);
     }
 }

@@ -15,10 +15,10 @@ import io.elastickv.embedded.internal.shard.session.SessionLimits;
 import io.elastickv.embedded.internal.shard.session.SessionResults;
 import io.elastickv.embedded.internal.shard.session.SessionStore;
 import io.elastickv.embedded.internal.shard.session.SessionTable;
+import io.elastickv.embedded.internal.storage.checkpoint.AbstractPart;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointInput;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointOutput;
-import io.elastickv.embedded.internal.storage.checkpoint.CheckpointSource;
 import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -69,7 +69,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>the length of the result's {@link ResultCodec} encoding, followed by the encoding.
  * </ul>
  */
-final class SessionsPart implements CheckpointSource.Part {
+final class SessionsPart extends AbstractPart {
 
     /** The contents of a sessions file. */
     record Contents(
@@ -86,8 +86,6 @@ final class SessionsPart implements CheckpointSource.Part {
     private static final int RESULTS_PER_STEP = 4096;
 
     private final StateCapture owner;
-    private final SlotSpan slots;
-    private final long index;
     private final @Nullable SessionLimits limits;
     private final @Nullable PartialCopy copy;
     private final int version;
@@ -100,14 +98,13 @@ final class SessionsPart implements CheckpointSource.Part {
     private boolean hasBegun;
 
     SessionsPart(StateCapture owner, SlotSpan slots, long index, Contents contents) {
+        super(CheckpointFile.Kind.SESSIONS, slots, index, 0);
         this.copy = contents.copy();
         this.limits = contents.sessions().limitsOfLog();
         this.arriving = contents.arriving();
         int withoutCopy = limits == null && arriving.parts().isEmpty() ? 1 : LIMITS_VERSION;
         this.version = copy == null ? withoutCopy : COPY_VERSION;
         this.owner = owner;
-        this.slots = slots;
-        this.index = index;
         this.sessions = contents.sessions().capture();
     }
 
@@ -117,26 +114,6 @@ final class SessionsPart implements CheckpointSource.Part {
      */
     int version() {
         return version;
-    }
-
-    @Override
-    public CheckpointFile.Kind kind() {
-        return CheckpointFile.Kind.SESSIONS;
-    }
-
-    @Override
-    public SlotSpan slots() {
-        return slots;
-    }
-
-    @Override
-    public long lastChange() {
-        return index;
-    }
-
-    @Override
-    public long keys() {
-        return 0;
     }
 
     @Override

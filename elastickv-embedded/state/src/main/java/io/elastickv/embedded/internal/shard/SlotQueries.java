@@ -79,7 +79,7 @@ final class SlotQueries {
         // in several requests, and its last request stopped at afterKey, in the middle of a slot. Count the rest of
         // that slot, and then add the following slots.
         KeyInterval unread = KeyInterval.withPrefix(query.prefix()).after(query.afterKey());
-        long inSlot = store.read(query.slot(), reader -> reader.count(unread) - reader.countExpired(unread, now));
+        long inSlot = store.read(query.slot(), reader -> reader.countLive(unread, now));
         return inSlot + (query.slot() < last ? store.countMap(query.prefix(), query.slot() + 1, last, now) : 0);
     }
 

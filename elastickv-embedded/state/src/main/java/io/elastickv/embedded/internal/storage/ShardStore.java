@@ -51,6 +51,13 @@ public interface ShardStore extends AutoCloseable {
     /** Ends the batch and makes all its changes visible to readers. */
     void endWrite(int slot);
 
+    /** Runs {@code changes} as one batch. If they throw an exception, the batch stays open until {@link #fail}. */
+    default void write(int slot, Runnable changes) {
+        beginWrite(slot);
+        changes.run();
+        endWrite(slot);
+    }
+
     /**
      * Inserts or replaces an entry, inside a batch. The store takes ownership of the arrays.
      *

@@ -57,6 +57,11 @@ public interface SlotReader {
      */
     long countExpired(KeyInterval interval, long nowMillis);
 
+    /** Returns the number of keys in an interval that have not expired at the given time. */
+    default long countLive(KeyInterval interval, long nowMillis) {
+        return count(interval) - countExpired(interval, nowMillis);
+    }
+
     /**
      * Returns non-empty intervals that together contain all keys of a space and no other key.
      *

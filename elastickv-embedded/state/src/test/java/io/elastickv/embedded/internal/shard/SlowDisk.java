@@ -113,7 +113,8 @@ public final class SlowDisk implements DiskAccess {
                 type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
                     if (method.getName().equals("disk")) {
                         return this;
-                    } else if (method.isDefault() && method.getName().equals("keys")) {
+                    } else if (method.isDefault()
+                            && List.of("keys", "countLive", "write").contains(method.getName())) {
                         return InvocationHandler.invokeDefault(proxy, method, arguments);
                     }
                     before.accept(method.getName(), arguments);

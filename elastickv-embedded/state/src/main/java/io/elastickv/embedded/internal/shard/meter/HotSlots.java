@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.shard.meter;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -25,21 +26,19 @@ final class HotSlots {
      */
     private static final double HYSTERESIS = 0.5;
 
-    private final int[] slots;
-    private final SpaceSaving[] sketches;
+    private record HotSlot(int slot, SpaceSaving sketch) {}
 
-    private HotSlots(int[] slots, SpaceSaving[] sketches) {
-        this.slots = slots;
-        this.sketches = sketches;
+    private final HotSlot[] slots;
+
+    private HotSlots(List<HotSlot> slots) {
+        this.slots = slots.toArray(HotSlot[]::new);
     }
 
     /** Counts an access to {@code key} if {@code slot} is hot. May be called from any thread. */
     void offer(int slot, byte[] key) {
-        for (int i = 0; i < slots.length; i++) {
-            if (slots[i] == slot) {
-                sketches[i].offer(key);
-                return;
-            }
+        SpaceSaving sketch = of(slot);
+        if (sketch != null) {
+            sketch.offer(key);
         }
     }
 
@@ -50,9 +49,9 @@ final class HotSlots {
 
     /** Returns the approximate access counts for the keys of a slot, or null if the slot is not hot. */
     private @Nullable SpaceSaving of(int slot) {
-        for (int i = 0; i < slots.length; i++) {
-            if (slots[i] == slot) {
-                return sketches[i];
+        for (HotSlot hot : slots) {
+            if (hot.slot == slot) {
+                return hot.sketch;
             }
         }
         return null;
@@ -88,19 +87,15 @@ final class HotSlots {
             return null;
         }
         chosen.sort((a, b) -> Double.compare(opsPerSecond[b - first], opsPerSecond[a - first]));
-        int count = Math.min(MAX_SLOTS, chosen.size());
-        int[] slots = new int[count];
-        SpaceSaving[] sketches = new SpaceSaving[count];
-        for (int i = 0; i < count; i++) {
-            slots[i] = chosen.get(i);
-            SpaceSaving kept = before == null ? null : before.of(slots[i]);
-            if (kept != null) {
-                kept.fade(fade);
-            }
-            sketches[i] = kept != null ? kept : new SpaceSaving();
-            sketches[i].expect(opsPerSecond[slots[i] - first]);
+        List<HotSlot> slots = new ArrayList<>();
+        for (int slot : chosen.subList(0, Math.min(MAX_SLOTS, chosen.size()))) {
+            SpaceSaving kept = before == null ? null : before.of(slot);
+            SpaceSaving sketch = kept != null ? kept : new SpaceSaving();
+            sketch.fade(fade);
+            sketch.expect(opsPerSecond[slot - first]);
+            slots.add(new HotSlot(slot, sketch));
         }
-        return new HotSlots(slots, sketches);
+        return new HotSlots(slots);
     }
 
     /**
@@ -109,31 +104,18 @@ final class HotSlots {
      */
     @Nullable
     HotSlots within(int first, int last) {
-        int count = 0;
-        for (int slot : slots) {
-            count += slot >= first && slot <= last ? 1 : 0;
-        }
-        if (count == 0) {
-            return null;
-        }
-        int[] some = new int[count];
-        SpaceSaving[] theirs = new SpaceSaving[count];
-        int at = 0;
-        for (int i = 0; i < slots.length; i++) {
-            if (slots[i] >= first && slots[i] <= last) {
-                some[at] = slots[i];
-                theirs[at++] = sketches[i];
-            }
-        }
-        return new HotSlots(some, theirs);
+        List<HotSlot> some = Arrays.stream(slots)
+                .filter(hot -> hot.slot >= first && hot.slot <= last)
+                .toList();
+        return some.isEmpty() ? null : new HotSlots(some);
     }
 
     /** Returns the most frequently used keys, grouped by slot. */
     List<MeterReading.Key> keys() {
         List<MeterReading.Key> keys = new ArrayList<>();
-        for (int i = 0; i < slots.length; i++) {
-            for (SpaceSaving.Share share : sketches[i].top()) {
-                keys.add(new MeterReading.Key(slots[i], share.key(), share.share()));
+        for (HotSlot hot : slots) {
+            for (SpaceSaving.Share share : hot.sketch.top()) {
+                keys.add(new MeterReading.Key(hot.slot, share.key(), share.share()));
             }
         }
         return keys;

@@ -303,11 +303,7 @@ public final class SessionTable {
     }
 
     private void closeIdle(long nowMillis) {
-        while (!sessions.isEmpty()) {
-            Session eldest = sessions.eldest();
-            if (nowMillis - eldest.results().lastUseMillis < limits.idleMillis()) {
-                return;
-            }
+        while (hasIdle(nowMillis)) {
             closeEldest();
         }
     }

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -142,7 +141,7 @@ public final class CheckpointDirectory {
      * @see #write(CheckpointSource, long, byte[])
      */
     public CheckpointWrite startWrite(CheckpointSource source, long term, byte[] configuration) {
-        return new CheckpointWrite(files, directory, inventory, groupId, source, term, configuration);
+        return new CheckpointWrite(inventory, source, term, configuration);
     }
 
     /**
@@ -217,9 +216,7 @@ public final class CheckpointDirectory {
 
             @Override
             public void sessions(CheckpointFile file, CheckpointInput in) throws IOException {
-                while (in.hasMore()) {
-                    in.getByte();
-                }
+                in.skipRest();
             }
         });
     }
@@ -319,13 +316,7 @@ public final class CheckpointDirectory {
                     + ", but this directory belongs to " + GroupName.of(groupId));
         }
         inventory.ensureDirectory();
-        StagedCheckpoint started = new StagedCheckpoint(
-                files,
-                directory,
-                inventory,
-                remoteManifest,
-                Arrays.copyOf(manifestBytes, manifestBytes.length),
-                chunkBytes);
+        StagedCheckpoint started = new StagedCheckpoint(inventory, remoteManifest, manifestBytes.clone(), chunkBytes);
         staged = started;
         return started;
     }

@@ -40,19 +40,23 @@ public record CheckpointFile(
     /** The type of a data file's contents. */
     public enum Kind {
         /** A file that describes the database of a store on disk. The database itself is in the file's attachment. */
-        DATABASE(3, ".database"),
+        DATABASE(3, ".database", 0x454B56434B440D0AL),
 
         /** A file that contains the entries of one bucket. */
-        BUCKET(1, ".bucket"),
+        BUCKET(1, ".bucket", 0x454B56434B420D0AL),
         /** A file that contains the client sessions, which let a shard recognize retried requests. */
-        SESSIONS(2, ".sessions");
+        SESSIONS(2, ".sessions", 0x454B56434B530D0AL);
 
         final int code;
         public final String suffix;
 
-        Kind(int code, String suffix) {
+        /** The start of the file: the ASCII bytes "EKVCK", the first letter of the kind, CR and LF. */
+        final long magic;
+
+        Kind(int code, String suffix, long magic) {
             this.code = code;
             this.suffix = suffix;
+            this.magic = magic;
         }
     }
 

@@ -12,19 +12,11 @@ public final class CheckpointFormat {
 
     static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
     public static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
-    static final VarHandle SHORT = MethodHandles.byteArrayViewVarHandle(short[].class, ByteOrder.BIG_ENDIAN);
 
     static final int VERSION = 1;
 
     /** The ASCII bytes "EKVCKM", followed by CR and LF. */
     static final long MANIFEST_MAGIC = 0x454B56434B4D0D0AL;
-    /** The ASCII bytes "EKVCKB", followed by CR and LF. */
-    static final long BUCKET_MAGIC = 0x454B56434B420D0AL;
-    /** The ASCII bytes "EKVCKS", followed by CR and LF. */
-    static final long SESSIONS_MAGIC = 0x454B56434B530D0AL;
-
-    /** The ASCII bytes "EKVCKD", followed by CR and LF. */
-    static final long DATABASE_MAGIC = 0x454B56434B440D0AL;
 
     static final String ATTACHMENT_SUFFIX = "-files";
     static final String MANIFEST_SUFFIX = ".manifest";
@@ -55,14 +47,6 @@ public final class CheckpointFormat {
     static final int SIZED_VALUE_BYTES = 16 * 1024;
 
     private CheckpointFormat() {}
-
-    static long magicOf(CheckpointFile.Kind kind) {
-        return switch (kind) {
-            case DATABASE -> DATABASE_MAGIC;
-            case BUCKET -> BUCKET_MAGIC;
-            case SESSIONS -> SESSIONS_MAGIC;
-        };
-    }
 
     static String manifestName(long index) {
         return String.format("%016x", index) + MANIFEST_SUFFIX;

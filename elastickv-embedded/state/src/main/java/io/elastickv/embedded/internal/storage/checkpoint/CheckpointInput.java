@@ -47,9 +47,7 @@ public final class CheckpointInput {
         int length = CheckpointFormat.FILE_HEADER_BYTES;
         read(0, length);
         int crcAt = length - Integer.BYTES;
-        blockChecksum.reset();
-        blockChecksum.update(block, 0, crcAt);
-        if ((long) CheckpointFormat.LONG.get(block, 0) != CheckpointFormat.magicOf(expected.kind())) {
+        if ((long) CheckpointFormat.LONG.get(block, 0) != expected.kind().magic) {
             throw damagedAt(0, "the file does not start with the magic number for kind " + expected.kind());
         }
         int version = (int) CheckpointFormat.INT.get(block, 8);
@@ -59,7 +57,7 @@ public final class CheckpointInput {
                     "unsupported format version " + Integer.toUnsignedString(version) + "; the supported version is "
                             + CheckpointFormat.VERSION);
         }
-        if ((int) CheckpointFormat.INT.get(block, crcAt) != (int) blockChecksum.getValue()) {
+        if ((int) CheckpointFormat.INT.get(block, crcAt) != CheckpointManifest.crc(block, crcAt)) {
             throw damagedAt(crcAt, "the checksum of the header is wrong");
         }
         ByteBuffer wanted = ByteBuffer.wrap(CheckpointOutput.header(
@@ -165,6 +163,27 @@ public final class CheckpointInput {
         }
         if ((int) fileChecksum.getValue() != expected.crc32c()) {
             throw damagedAt(0, "the file's checksum does not match the checksum in the manifest");
+        }
+    }
+
+    /**
+     * Checks the loaded entries against the manifest.
+     *
+     * @param misplaced the number of keys that were skipped because their slots do not belong to the file
+     */
+    public void expectKeys(long keys, long misplaced) throws IOException {
+        if (misplaced > 0) {
+            throw damaged("the file contains " + misplaced + " keys outside the slots " + expected.slots());
+        }
+        if (keys != expected.keys()) {
+            throw damaged("the file contains " + keys + " keys, but the manifest lists " + expected.keys());
+        }
+    }
+
+    /** Skips the remaining contents of the file, but still verifies their checksums. */
+    public void skipRest() throws IOException {
+        while (hasMore()) {
+            at = end;
         }
     }
 

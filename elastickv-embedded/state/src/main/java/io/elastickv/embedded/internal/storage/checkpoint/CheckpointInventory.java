@@ -32,9 +32,9 @@ final class CheckpointInventory {
 
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointInventory.class);
 
-    private final NodeFiles files;
-    private final Path directory;
-    private final int groupId;
+    final NodeFiles files;
+    final Path directory;
+    final int groupId;
 
     /** The checkpoints in which no damage has been found, by log index. */
     private final TreeMap<Long, CheckpointManifest> manifests = new TreeMap<>();
@@ -124,7 +124,7 @@ final class CheckpointInventory {
 
     private void openManifest(String name) throws IOException {
         Path path = directory.resolve(name);
-        Long index = indexOf(name);
+        Long index = hex(name, CheckpointFormat.MANIFEST_SUFFIX);
         if (index == null) {
             LOG.warn("ignoring {} because it is not a checkpoint file", path);
             return;
@@ -391,12 +391,7 @@ final class CheckpointInventory {
      */
     synchronized void retain(int count) throws IOException {
         List<Long> obsolete = new ArrayList<>();
-        int kept = 0;
-        for (CheckpointManifest manifest : manifests.descendingMap().values()) {
-            if (kept++ >= count) {
-                obsolete.add(manifest.index());
-            }
-        }
+        manifests.descendingKeySet().stream().skip(count).forEach(obsolete::add);
         for (long index : damagedManifests) {
             if (!manifests.isEmpty() && manifests.lastKey() > index) {
                 obsolete.add(index);
@@ -490,12 +485,7 @@ final class CheckpointInventory {
     }
 
     private static long numberOf(String name) {
-        Long number = hex(name, name.substring(name.indexOf('.')));
-        return number == null ? 0 : number;
-    }
-
-    private static @Nullable Long indexOf(String manifestName) {
-        return hex(manifestName, CheckpointFormat.MANIFEST_SUFFIX);
+        return Long.parseLong(name.substring(0, name.indexOf('.')), 16);
     }
 
     private static @Nullable Long hex(String name, String suffix) {

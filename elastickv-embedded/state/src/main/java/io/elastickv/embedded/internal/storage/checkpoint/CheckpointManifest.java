@@ -135,11 +135,7 @@ public record CheckpointManifest(
 
     /** Returns the total size of the data files in bytes. The size of the manifest is not included. */
     public long totalBytes() {
-        long sum = 0;
-        for (CheckpointFile file : files) {
-            sum += file.length();
-        }
-        return sum;
+        return files.stream().mapToLong(CheckpointFile::length).sum();
     }
 
     /** Returns whether entries are in a database. Such a checkpoint cannot be sent to another node. */
@@ -362,7 +358,7 @@ public record CheckpointManifest(
         throw new IllegalArgumentException("unknown file kind " + code);
     }
 
-    private static int crc(byte[] bytes, int length) {
+    static int crc(byte[] bytes, int length) {
         CRC32C crc = new CRC32C();
         crc.update(bytes, 0, length);
         return (int) crc.getValue();

@@ -49,13 +49,11 @@ public final class CheckpointOutput implements EntrySink {
 
     static byte[] header(int group, long index, CheckpointFile.Kind kind, SlotSpan slots, long lastChange) {
         ByteBuffer header = ByteBuffer.allocate(CheckpointFormat.FILE_HEADER_BYTES);
-        header.putLong(CheckpointFormat.magicOf(kind)).putInt(CheckpointFormat.VERSION);
+        header.putLong(kind.magic).putInt(CheckpointFormat.VERSION);
         header.putInt(group).putLong(index).putLong(lastChange);
         header.putShort((short) slots.first()).putShort((short) slots.last());
         header.position(CheckpointFormat.FILE_HEADER_BYTES - Integer.BYTES);
-        CRC32C crc = new CRC32C();
-        crc.update(header.array(), 0, header.position());
-        header.putInt((int) crc.getValue());
+        header.putInt(CheckpointManifest.crc(header.array(), header.position()));
         return header.array();
     }
 

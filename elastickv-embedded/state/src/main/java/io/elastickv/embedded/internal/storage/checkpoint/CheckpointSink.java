@@ -31,8 +31,6 @@ public interface CheckpointSink {
 
     /** Reads a file that describes the database in {@code attachment}. Must read {@code in} to its end. */
     default void database(CheckpointFile file, CheckpointInput in, Path attachment) throws IOException {
-        while (in.hasMore()) {
-            in.getByte();
-        }
+        in.skipRest();
     }
 }

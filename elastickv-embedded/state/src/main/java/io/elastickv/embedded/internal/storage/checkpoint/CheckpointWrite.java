@@ -1,9 +1,7 @@
 package io.elastickv.embedded.internal.storage.checkpoint;
 
-import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -15,10 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CheckpointWrite {
 
-    private final NodeFiles files;
-    private final Path directory;
     private final CheckpointInventory inventory;
-    private final int groupId;
     private final CheckpointSource source;
     private final long term;
     private final byte[] configuration;
@@ -44,18 +39,9 @@ public final class CheckpointWrite {
     private boolean started;
     private boolean ended;
 
-    CheckpointWrite(
-            NodeFiles files,
-            Path directory,
-            CheckpointInventory inventory,
-            int groupId,
-            CheckpointSource source,
-            long term,
-            byte[] configuration) {
-        this.files = files;
-        this.directory = directory;
+    CheckpointWrite(CheckpointInventory inventory, CheckpointSource source, long term, byte[] configuration) {
+
         this.inventory = inventory;
-        this.groupId = groupId;
         this.source = source;
         this.term = term;
         this.configuration = configuration;
@@ -146,10 +132,10 @@ public final class CheckpointWrite {
         String name = CheckpointFile.name(part.kind(), number);
         inventory.addUnfinished(name, number);
         createdFileNames.add(name);
-        part.attach(CheckpointFile.attachmentOf(directory.resolve(name)));
-        NodeFile opened = files.openForWriting(directory.resolve(name));
+        part.attach(CheckpointFile.attachmentOf(inventory.directory.resolve(name)));
+        NodeFile opened = inventory.files.openForWriting(inventory.directory.resolve(name));
         file = opened;
-        output = new CheckpointOutput(opened, buffer, groupId, source.index(), part);
+        output = new CheckpointOutput(opened, buffer, inventory.groupId, source.index(), part);
     }
 
     private void finish(CheckpointSource.Part part, CheckpointOutput out) throws IOException {
@@ -163,7 +149,7 @@ public final class CheckpointWrite {
         completedFiles.sort(Comparator.comparing(CheckpointFile::kind, Comparator.reverseOrder())
                 .thenComparing(written -> written.slots().first()));
         CheckpointManifest complete = new CheckpointManifest(
-                groupId,
+                inventory.groupId,
                 source.index(),
                 term,
                 configuration,

@@ -1,10 +1,8 @@
 package io.elastickv.embedded.internal.storage.checkpoint;
 
-import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -37,8 +35,6 @@ public final class StagedCheckpoint {
      */
     private static final long SYNC_BYTES = 8L << 20;
 
-    private final NodeFiles files;
-    private final Path directory;
     private final CheckpointInventory inventory;
     private final byte[] remoteManifestBytes;
     private final int chunkBytes;
@@ -53,8 +49,6 @@ public final class StagedCheckpoint {
     private @Nullable CheckpointManifest committed;
 
     StagedCheckpoint(
-            NodeFiles files,
-            Path directory,
             CheckpointInventory inventory,
             CheckpointManifest remoteManifest,
             byte[] remoteManifestBytes,
@@ -62,8 +56,6 @@ public final class StagedCheckpoint {
         if (chunkBytes < 1) {
             throw new IllegalArgumentException("chunkBytes = " + chunkBytes + ": must be positive");
         }
-        this.files = files;
-        this.directory = directory;
         this.inventory = inventory;
         this.remoteManifestBytes = remoteManifestBytes;
         this.chunkBytes = chunkBytes;
@@ -163,8 +155,8 @@ public final class StagedCheckpoint {
     private NodeFile open(int file) throws IOException {
         NodeFile opened = open[file];
         if (opened == null) {
-            opened = files.openForWriting(
-                    directory.resolve(manifest.files().get(file).name()));
+            opened = inventory.files.openForWriting(
+                    inventory.directory.resolve(manifest.files().get(file).name()));
             open[file] = opened;
         }
         return opened;
@@ -218,7 +210,7 @@ public final class StagedCheckpoint {
             received.get(file).clear();
             receivedBytes -= expected.length();
             throw new CheckpointDamagedException(
-                    directory.resolve(expected.name()).toString(),
+                    inventory.directory.resolve(expected.name()).toString(),
                     0,
                     "the " + position + " received bytes do not match the length and checksum in the manifest");
         }

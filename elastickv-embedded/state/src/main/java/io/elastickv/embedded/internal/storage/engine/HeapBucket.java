@@ -67,7 +67,7 @@ final class HeapBucket implements Bucket {
 
     @Override
     public @Nullable EntryInfo describe(byte[] key) {
-        return infoOf(get(key));
+        return EntryInfo.of(get(key));
     }
 
     @Override
@@ -79,7 +79,7 @@ final class HeapBucket implements Bucket {
         } else {
             account.add((long) value.length - old.value().length);
         }
-        return infoOf(old);
+        return EntryInfo.of(old);
     }
 
     @Override
@@ -94,7 +94,7 @@ final class HeapBucket implements Bucket {
         if (old != null) {
             account.add(-bytesOf(key, old.value()));
         }
-        return infoOf(old);
+        return EntryInfo.of(old);
     }
 
     @Override
@@ -135,10 +135,6 @@ final class HeapBucket implements Bucket {
     public synchronized void close() {
         entries = new ConcurrentHashMap<>();
         account.clear();
-    }
-
-    private static @Nullable EntryInfo infoOf(@Nullable StoredValue entry) {
-        return entry == null ? null : new EntryInfo(entry.version(), entry.expiresAtMillis(), entry.value().length);
     }
 
     private static long bytesOf(byte[] key, byte[] value) {

@@ -2,9 +2,8 @@ package io.elastickv.embedded.internal.storage.memory;
 
 import io.elastickv.embedded.internal.command.MergeChunk;
 import io.elastickv.embedded.internal.command.field.StoredValue;
+import io.elastickv.embedded.internal.storage.checkpoint.AbstractPart;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
-import io.elastickv.embedded.internal.storage.checkpoint.CheckpointOutput;
-import io.elastickv.embedded.internal.storage.checkpoint.CheckpointSource;
 import io.elastickv.embedded.internal.storage.checkpoint.EntrySink;
 import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import java.io.IOException;
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * The part of a snapshot that covers the slots of one bucket and becomes one checkpoint file. The part yields each
  * entry once, ordered by slot and then by key.
  */
-final class BucketCapture implements CheckpointSource.Part {
+final class BucketCapture extends AbstractPart {
 
     /** One step keeps reading slots until it has output this many entries or bytes. */
     private static final int STEP_ENTRIES = 256;
@@ -27,9 +26,6 @@ final class BucketCapture implements CheckpointSource.Part {
 
     final MemoryCapture owner;
 
-    private final SlotSpan span;
-    private final long lastChange;
-    private final long keys;
     private final AtomicLong heldBytes = new AtomicLong();
 
     /**
@@ -43,26 +39,25 @@ final class BucketCapture implements CheckpointSource.Part {
     /** The index in {@link #unread} at which the reader continues. */
     private int next;
 
-    BucketCapture(MemoryCapture owner, SlotTable table, SlotSpan span, long lastChange) {
+    BucketCapture(MemoryCapture owner, List<Slot> contents, SlotSpan span, long lastChange) {
+        super(
+                CheckpointFile.Kind.BUCKET,
+                span,
+                lastChange,
+                contents.stream().mapToLong(Slot::size).sum());
         this.owner = owner;
-        this.span = span;
-        this.lastChange = lastChange;
         this.unread = new AtomicReferenceArray<>(span.last() - span.first() + 1);
-        long sum = 0;
-        for (int number = table.next(span.first()); number <= span.last(); number = table.next(number + 1)) {
-            Slot slot = table.get(number);
-            if (slot != null && slot.size() > 0) {
-                unread.setPlain(number - span.first(), new SlotCapture(this, slot));
-                sum += slot.size();
+        for (Slot slot : contents) {
+            if (slot.size() > 0) {
+                unread.setPlain(slot.number - span.first(), new SlotCapture(this, slot));
             }
         }
-        this.keys = sum;
     }
 
     /** See {@link MemoryCapture#unread}. */
     @Nullable
     SlotCapture unread(Slot slot) {
-        int index = slot.number - span.first();
+        int index = slot.number - slots().first();
         SlotCapture capture = index >= 0 && index < unread.length() ? unread.get(index) : null;
         return capture != null && capture.slot == slot ? capture : null;
     }
@@ -74,31 +69,6 @@ final class BucketCapture implements CheckpointSource.Part {
         if (released) {
             owner.hold(-heldBytes.getAndSet(0));
         }
-    }
-
-    @Override
-    public CheckpointFile.Kind kind() {
-        return CheckpointFile.Kind.BUCKET;
-    }
-
-    @Override
-    public SlotSpan slots() {
-        return span;
-    }
-
-    @Override
-    public long lastChange() {
-        return lastChange;
-    }
-
-    @Override
-    public long keys() {
-        return keys;
-    }
-
-    @Override
-    public boolean step(CheckpointOutput out) throws IOException {
-        return stepEntries(out);
     }
 
     @Override

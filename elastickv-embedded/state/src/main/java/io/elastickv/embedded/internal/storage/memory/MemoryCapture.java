@@ -4,7 +4,6 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.storage.CaptureBound;
 import io.elastickv.embedded.internal.storage.StoreCapture;
-import io.elastickv.embedded.internal.storage.checkpoint.CaptureFailedException;
 import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import io.elastickv.embedded.internal.storage.engine.Bucket;
 import java.util.ArrayList;
@@ -21,11 +20,9 @@ import org.jspecify.annotations.Nullable;
  * <p>If a shard split moves slots to another store, the writer of the new store also saves old versions for this
  * snapshot.
  */
-final class MemoryCapture implements StoreCapture {
+final class MemoryCapture extends StoreCapture {
 
     private final StoreLayout layout;
-    private final long keys;
-    private final long logTimeMillis;
     private final CaptureBound bound;
     private final long maxHeldBytes;
     private final AtomicLong heldBytes = new AtomicLong();
@@ -38,9 +35,6 @@ final class MemoryCapture implements StoreCapture {
      */
     private final @Nullable BucketCapture[] partOfBucket;
 
-    private volatile @Nullable String failure;
-    private volatile boolean closed;
-
     /** The old versions of large values. They are kept in a bucket because they could exhaust a small heap. */
     @GuardedBy("this")
     private @Nullable Bucket largeValues;
@@ -52,16 +46,17 @@ final class MemoryCapture implements StoreCapture {
      */
     MemoryCapture(
             StoreLayout layout, SlotTable table, SlotSpan slots, IntToLongFunction lastChangeAt, CaptureBound bound) {
+        super(table.keys.get(), table.logTimeMillis.get());
         this.layout = layout;
-        this.keys = table.keys.get();
-        this.logTimeMillis = table.logTimeMillis.get();
         this.bound = bound;
         this.maxHeldBytes = bound.bytes();
         this.firstBucket = layout.bucketOf(slots.first());
         this.partOfBucket = new BucketCapture[layout.bucketOf(slots.last()) - firstBucket + 1];
         for (int slot = slots.first(); slot <= slots.last(); ) {
             SlotSpan span = layout.bucketSlots(slot, slots);
-            BucketCapture part = new BucketCapture(this, table, span, lastChangeAt.applyAsLong(slot));
+            List<Slot> contents = new ArrayList<>();
+            table.forEach(span.first(), span.last(), contents::add);
+            BucketCapture part = new BucketCapture(this, contents, span, lastChangeAt.applyAsLong(slot));
             if (part.keys() > 0) {
                 parts.add(part);
                 partOfBucket[layout.bucketOf(slot) - firstBucket] = part;
@@ -112,45 +107,9 @@ final class MemoryCapture implements StoreCapture {
         return value;
     }
 
-    /** Makes the snapshot fail, unless it has already failed or is closed. */
-    void fail(String why) {
-        if (!isOver()) {
-            failure = why;
-            release();
-        }
-    }
-
-    boolean isOver() {
-        return closed || failure != null;
-    }
-
     @Override
     public List<BucketCapture> parts() {
         return parts;
-    }
-
-    @Override
-    public long keys() {
-        return keys;
-    }
-
-    @Override
-    public long logTimeMillis() {
-        return logTimeMillis;
-    }
-
-    @Override
-    public @Nullable String failure() {
-        return failure;
-    }
-
-    @Override
-    public void checkAlive() throws CaptureFailedException {
-        String why = failure;
-        if (why != null || closed) {
-            throw new CaptureFailedException(
-                    "a checkpoint was abandoned: " + (why == null ? "the capture was closed" : why));
-        }
     }
 
     @Override
@@ -159,12 +118,7 @@ final class MemoryCapture implements StoreCapture {
     }
 
     @Override
-    public void close() {
-        closed = true;
-        release();
-    }
-
-    private synchronized void release() {
+    protected synchronized void release() {
         parts.forEach(BucketCapture::release);
         if (largeValues != null) {
             largeValues.close();

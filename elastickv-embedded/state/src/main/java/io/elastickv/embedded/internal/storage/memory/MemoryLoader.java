@@ -81,12 +81,7 @@ final class MemoryLoader implements StoreLoader {
 
         @Override
         public void end(CheckpointInput in) throws IOException {
-            if (misplaced > 0) {
-                throw in.damaged("the file contains " + misplaced + " keys outside the slots " + file.slots());
-            }
-            if (keys != file.keys()) {
-                throw in.damaged("the file contains " + keys + " keys, but the manifest lists " + file.keys());
-            }
+            in.expectKeys(keys, misplaced);
         }
     }
 

@@ -79,7 +79,7 @@ final class RangeCounter {
                 continue;
             }
             while (slot <= last && slot / GroupCounts.BLOCK_SLOTS == block) {
-                count += store.read(slot, reader -> reader.count(keys) - reader.countExpired(keys, nowMillis));
+                count += store.read(slot, reader -> reader.countLive(keys, nowMillis));
                 slot = slots.groups.nextSlot(mapPrefix, slot + 1);
             }
         }

@@ -227,7 +227,7 @@ final class Slot implements SlotReader, KeyTree.Pages {
         countKeys(-1, ReservedKeys.isSystem(key) ? -1 : 0);
         byte[] group = GroupCounts.prefixOf(key);
         if (group != null) {
-            subtractFromGroup(group, 1);
+            table.groups.remove(group, number, 1, keys);
         }
         return removeEntry(key);
     }
@@ -279,13 +279,9 @@ final class Slot implements SlotReader, KeyTree.Pages {
         long count = group != null && wholeGroup ? removed.count(KeyInterval.withPrefix(group)) : 1;
         countKeys(0, ReservedKeys.isSystem(key) ? -count : 0);
         if (group != null) {
-            subtractFromGroup(group, count);
+            table.groups.remove(group, number, count, keys);
         }
         return count;
-    }
-
-    private void subtractFromGroup(byte[] group, long count) {
-        table.groups.remove(group, number, count, keys);
     }
 
     /** Removes an entry from the bucket, the scan index and the expiry index. Does not change the key-ordered tree. */

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.storage.memory;
 
 import java.util.Queue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.locks.LockSupport;
@@ -29,7 +30,7 @@ final class StoreUpkeep {
     /** The buckets in which the store's slots keep their entries. */
     private final CopyOnWriteArrayList<SharedBucket> buckets = new CopyOnWriteArrayList<>();
 
-    private final Queue<Slot> discardedSlots = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Slot> discardedSlots = new LinkedBlockingQueue<>();
     private final Queue<Slot> slotsToSweep = new LinkedBlockingQueue<>();
 
     /** Tells whether a snapshot still has to read a slot. The caller must hold the slot's lock. */
@@ -73,9 +74,7 @@ final class StoreUpkeep {
 
     /** Hands the discarded slots to the store that replaces this one. */
     void moveDiscardedTo(StoreUpkeep successor) {
-        for (Slot slot = discardedSlots.poll(); slot != null; slot = discardedSlots.poll()) {
-            successor.discardedSlots.add(slot);
-        }
+        discardedSlots.drainTo(successor.discardedSlots);
     }
 
     boolean hasWork() {

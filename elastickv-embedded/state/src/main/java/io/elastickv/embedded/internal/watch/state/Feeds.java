@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only the apply thread may use this class, unless a method says otherwise.
  */
-public final class Feeds {
+public final class Feeds implements HistoryCommand.Handler {
     /**
      * The size and the age of the changes that the shard has recorded for watches, as of the last command.
      *
@@ -482,26 +482,21 @@ public final class Feeds {
         return feed == null ? Feed.UNWATCHED : feed.read(query, entries.lastSlot, version, nowMillis);
     }
 
-    /** Applies a command that registers a watch or limits the histories. */
-    public CommandResult execute(HistoryCommand command) {
-        return command.applyTo(new HistoryCommand.Handler() {
-            @Override
-            public CommandResult apply(LimitHistory limit) {
-                limit(limit);
-                return new CommandResult.Done();
-            }
+    @Override
+    public CommandResult apply(LimitHistory limit) {
+        limit(limit);
+        return new CommandResult.Done();
+    }
 
-            @Override
-            public CommandResult apply(BlockWatchCommand watch) {
-                register(watch.slot(), watch.keys(), true);
-                return new CommandResult.Done();
-            }
+    @Override
+    public CommandResult apply(BlockWatchCommand watch) {
+        register(watch.slot(), watch.keys(), true);
+        return new CommandResult.Done();
+    }
 
-            @Override
-            public CommandResult apply(WatchCommand watch) {
-                register(watch.slot(), watch.keys(), false);
-                return new CommandResult.Done();
-            }
-        });
+    @Override
+    public CommandResult apply(WatchCommand watch) {
+        register(watch.slot(), watch.keys(), false);
+        return new CommandResult.Done();
     }
 }
