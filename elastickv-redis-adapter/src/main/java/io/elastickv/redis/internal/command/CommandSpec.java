@@ -268,12 +268,14 @@ public final class CommandSpec {
         return sub;
     }
 
+    /** Defines and returns a subcommand. If the subcommand has arguments, describe them with {@link #syntax}. */
+    public CommandSpec sub(String subName, int subArity, String since, String subFlags, String summary) {
+        return sub(subName, subArity).since(since).flags(subFlags).doc(summary, "");
+    }
+
     /** Defines and returns the subcommand {@code HELP}, whose {@code lines} describe the other subcommands. */
     public CommandSpec help(String since, List<String> lines) {
-        return sub("help", 2)
-                .flags("loading stale")
-                .since(since)
-                .doc("Lists the subcommands.", "")
+        return sub("help", 2, since, "loading stale", "Lists the subcommands.")
                 .does(call -> call.reply(Help.reply(name.toUpperCase(Locale.ROOT), lines)));
     }
 
@@ -393,6 +395,10 @@ public final class CommandSpec {
 
     public CommandSpec doc(String value, String arguments) {
         documentation.summary = value;
+        return syntax(arguments);
+    }
+
+    public CommandSpec syntax(String arguments) {
         documentation.syntax = arguments;
         return this;
     }

@@ -52,11 +52,11 @@ public final class Exec implements Handler {
     private int firstData;
 
     /** Prepares the transaction, and starts the commands that affect only the connection or the adapter. */
-    Exec(List<QueuedCommand> commands, Watches watches, long bytes, Call exec, Statistics statistics) {
+    Exec(List<QueuedCommand> commands, Watches watches, long bytes, Call exec) {
         this.commands = commands;
         this.watches = watches;
         this.bytes = bytes;
-        this.statistics = statistics;
+        this.statistics = exec.client().server().statistics();
         this.databases = new int[commands.size()];
         this.replies = new Reply[commands.size()];
         Arrays.fill(replies, Replies.NONE);

@@ -182,7 +182,7 @@ public final class Multi {
      * Returns the queued transaction for the {@code EXEC} request {@code call}. The transaction state is reset even if
      * this method throws.
      */
-    Exec exec(Call call, Statistics statistics) {
+    Exec exec(Call call) {
         if (size < 0) {
             throw new CommandException("ERR EXEC without MULTI");
         }
@@ -191,7 +191,7 @@ public final class Multi {
                 throw new CommandException("EXECABORT Transaction discarded because of previous errors.");
             }
             checkAgain(call);
-            return new Exec(queue, watches, bytes, call, statistics);
+            return new Exec(queue, watches, bytes, call);
         } catch (CommandException refused) {
             call.client().database(call.database()); // Undoes a SELECT that the transaction has already run.
             throw refused;

@@ -6,15 +6,14 @@ import io.elastickv.api.Limits;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.collection.StringValue;
 import io.elastickv.embedded.internal.shared.CallMemory;
-import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.syntax.Ascii;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.Arrays;
-import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntBinaryOperator;
 
@@ -54,43 +53,39 @@ public final class BitCommands {
      * @param pagesAllowed tells whether the cluster can store a long string in pages, which needs cluster version 3
      */
     public static void define(CommandTable table, BooleanSupplier pagesAllowed) {
-        Family bitmap = new Family(table, "bitmap");
+        String complexity = "O(log N) for each bit or field, and O(N) for a range of N bytes.";
+        Family bitmap = new Family(table, "bitmap", "bitmap", complexity);
         String field = "GET encoding offset";
-        List<CommandSpec> commands = List.of(
-                bitmap.add("setbit", 4, "2.2.0", "write denyoom", "RW access update")
-                        .doc("Sets a bit of a string and returns the old bit.", "key offset value")
-                        .runs(in -> set(in, pagesAllowed)),
-                bitmap.add("getbit", 3, "2.2.0", "readonly fast", "RO access")
-                        .doc("Returns a bit of a string.", "key offset")
-                        .runs(in -> {
-                            long offset = offset(in.raw(2), 1);
-                            return Reply.integer(readBits(open(in), offset, 1));
-                        }),
-                bitmap.add("bitcount", -2, "2.6.0", "readonly", "RO access")
-                        .doc("Counts the bits of a string that are 1.", "key [start end [BYTE|BIT]]")
-                        .runs(BitCommands::count),
-                bitmap.add("bitpos", -3, "2.8.7", "readonly", "RO access")
-                        .doc("Finds the first bit of a string that is 0 or 1.", "key bit [start [end [BYTE|BIT]]]")
-                        .runs(BitCommands::position),
-                bitmap.add("bitop", -4, "2.6.0", "write denyoom")
-                        .key(2, 0, 1, "OW update")
-                        .key(3, -1, 1, "RO access")
-                        .doc(
-                                "Stores the bitwise AND, OR, XOR or NOT of strings.",
-                                "operation destination key [key ...]")
-                        .runs(BitCommands::combine),
-                bitmap.add("bitfield", -2, "3.2.0", "write denyoom")
-                        .key(1, 0, 1, "RW access update variable_flags", "Only SET and INCRBY change the key.")
-                        .doc(
-                                "Reads, sets and increments integers that are packed into a string.",
-                                "key [" + field + "] [OVERFLOW (WRAP|SAT|FAIL)] [SET encoding offset value]"
-                                        + " [INCRBY encoding offset increment]")
-                        .runs(in -> BitFields.run(in, false, pagesAllowed)),
-                bitmap.add("bitfield_ro", -2, "6.0.0", "readonly fast", "RO access")
-                        .doc("Reads integers that are packed into a string.", "key [" + field + "]")
-                        .runs(in -> BitFields.run(in, true, pagesAllowed)));
-        commands.forEach(
-                command -> command.complexity("O(log N) for each bit or field, and O(N) for a range of N bytes."));
+        bitmap.add("setbit", 4, "2.2.0", "write denyoom", "RW access update")
+                .doc("Sets a bit of a string and returns the old bit.", "key offset value")
+                .runs(in -> set(in, pagesAllowed));
+        bitmap.add("getbit", 3, "2.2.0", "readonly fast", "RO access")
+                .doc("Returns a bit of a string.", "key offset")
+                .runs(in -> {
+                    long offset = offset(in.raw(2), 1);
+                    return Reply.integer(readBits(open(in), offset, 1));
+                });
+        bitmap.add("bitcount", -2, "2.6.0", "readonly", "RO access")
+                .doc("Counts the bits of a string that are 1.", "key [start end [BYTE|BIT]]")
+                .runs(BitCommands::count);
+        bitmap.add("bitpos", -3, "2.8.7", "readonly", "RO access")
+                .doc("Finds the first bit of a string that is 0 or 1.", "key bit [start [end [BYTE|BIT]]]")
+                .runs(BitCommands::position);
+        bitmap.add("bitop", -4, "2.6.0", "write denyoom")
+                .key(2, 0, 1, "OW update")
+                .key(3, -1, 1, "RO access")
+                .doc("Stores the bitwise AND, OR, XOR or NOT of strings.", "operation destination key [key ...]")
+                .runs(BitCommands::combine);
+        bitmap.add("bitfield", -2, "3.2.0", "write denyoom")
+                .key(1, 0, 1, "RW access update variable_flags", "Only SET and INCRBY change the key.")
+                .doc(
+                        "Reads, sets and increments integers that are packed into a string.",
+                        "key [" + field + "] [OVERFLOW (WRAP|SAT|FAIL)] [SET encoding offset value]"
+                                + " [INCRBY encoding offset increment]")
+                .runs(in -> BitFields.run(in, false, pagesAllowed));
+        bitmap.add("bitfield_ro", -2, "6.0.0", "readonly fast", "RO access")
+                .doc("Reads integers that are packed into a string.", "key [" + field + "]")
+                .runs(in -> BitFields.run(in, true, pagesAllowed));
     }
 
     /** Parses an offset that counts units of {@code unitBits} bits, and returns the offset in bits. */

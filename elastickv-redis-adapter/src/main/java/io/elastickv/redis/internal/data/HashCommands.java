@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.collection.HashValue;
 import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.string.LongDouble;
 import io.elastickv.redis.internal.command.syntax.Ascii;
@@ -24,7 +25,7 @@ public final class HashCommands {
 
     /** Adds the commands to the table. */
     public static void define(CommandTable table) {
-        Family hash = new Family(table, "hash");
+        Family hash = Family.collections(table, "hash");
         defineWrites(hash);
         defineReads(hash);
     }

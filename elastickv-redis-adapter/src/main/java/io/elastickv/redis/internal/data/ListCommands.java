@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.collection.ListValue;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.resp.Replies;
@@ -25,63 +26,48 @@ public final class ListCommands {
 
     /** Adds all list commands to the table. */
     public static void define(CommandTable table) {
-        definePush(table, "lpush", false, false).doc("Adds elements at the start of a list.", PUSH_SYNTAX);
-        definePush(table, "rpush", true, false).doc("Adds elements at the end of a list.", PUSH_SYNTAX);
-        definePush(table, "lpushx", false, true).doc("Adds elements at the start of an existing list.", PUSH_SYNTAX);
-        definePush(table, "rpushx", true, true).doc("Adds elements at the end of an existing list.", PUSH_SYNTAX);
-        add(table, "llen", 2, "readonly fast")
-                .key(1, 0, 1, "RO")
+        Family lists = Family.collections(table, "list");
+        definePush(lists, "lpush", false, false).doc("Adds elements at the start of a list.", PUSH_SYNTAX);
+        definePush(lists, "rpush", true, false).doc("Adds elements at the end of a list.", PUSH_SYNTAX);
+        definePush(lists, "lpushx", false, true).doc("Adds elements at the start of an existing list.", PUSH_SYNTAX);
+        definePush(lists, "rpushx", true, true).doc("Adds elements at the end of an existing list.", PUSH_SYNTAX);
+        lists.add("llen", 2, "1.0.0", "readonly fast", "RO")
                 .complexity("O(1)")
                 .doc("Returns the length of a list.", "key")
                 .runs(ListCommands::length);
-        add(table, "lindex", 3, "readonly")
-                .key(1, 0, 1, "RO access")
+        lists.add("lindex", 3, "1.0.0", "readonly", "RO access")
                 .complexity(BY_POSITION)
                 .doc("Returns the element at a position.", "key index")
                 .runs(ListCommands::get);
-        add(table, "lset", 4, "write denyoom")
-                .key(1, 0, 1, "RW update")
+        lists.add("lset", 4, "1.0.0", "write denyoom", "RW update")
                 .complexity(BY_POSITION)
                 .doc("Replaces the element at a position.", "key index element")
                 .runs(ListCommands::set);
-        add(table, "lrange", 4, "readonly")
-                .key(1, 0, 1, "RO access")
+        lists.add("lrange", 4, "1.0.0", "readonly", "RO access")
                 .complexity("O(log(N)+M) where N is the length of the list and M is the number of returned elements.")
                 .doc("Returns the elements between two positions.", "key start stop")
                 .runs(ListCommands::range);
-        add(table, "ltrim", 4, "write")
-                .key(1, 0, 1, "RW delete")
+        lists.add("ltrim", 4, "1.0.0", "write", "RW delete")
                 .complexity(BY_POSITION)
                 .doc("Keeps only the elements between two positions.", "key start stop")
                 .runs(ListCommands::trim);
-        add(table, "linsert", 5, "write denyoom")
-                .key(1, 0, 1, "RW insert")
-                .since("2.2.0")
+        lists.add("linsert", 5, "2.2.0", "write denyoom", "RW insert")
                 .complexity(SEARCH)
                 .doc("Inserts an element next to another element.", "key (BEFORE|AFTER) pivot element")
                 .runs(ListCommands::insert);
-        add(table, "lrem", 4, "write")
-                .key(1, 0, 1, "RW delete")
+        lists.add("lrem", 4, "1.0.0", "write", "RW delete")
                 .complexity(SEARCH)
                 .doc("Removes occurrences of an element.", "key count element")
                 .runs(ListCommands::remove);
-        add(table, "lpos", -3, "readonly")
-                .key(1, 0, 1, "RO access")
-                .since("6.0.6")
+        lists.add("lpos", -3, "6.0.6", "readonly", "RO access")
                 .complexity(SEARCH)
                 .doc("Returns the positions of an element.", "key element [RANK rank] [COUNT num-matches] [MAXLEN len]")
                 .runs(ListCommands::positions);
-        ListPops.define(table);
+        ListPops.define(lists);
     }
 
-    static CommandSpec add(CommandTable table, String name, int arity, String flags) {
-        return new Family(table, "list").add(name, arity, "1.0.0", flags);
-    }
-
-    private static CommandSpec definePush(CommandTable table, String name, boolean last, boolean onlyIfExists) {
-        return add(table, name, -3, "write denyoom fast")
-                .key(1, 0, 1, "RW insert")
-                .since(onlyIfExists ? "2.2.0" : "1.0.0")
+    private static CommandSpec definePush(Family lists, String name, boolean last, boolean onlyIfExists) {
+        return lists.add(name, -3, onlyIfExists ? "2.2.0" : "1.0.0", "write denyoom fast", "RW insert")
                 .complexity("O(log(N)) for each element, where N is the length of the list.")
                 .runs(in -> push(in, last, onlyIfExists));
     }

@@ -4,7 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.collection.ListValue;
 import io.elastickv.embedded.internal.collection.ValueType;
 import io.elastickv.redis.internal.command.CommandSpec;
-import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.resp.Replies;
@@ -22,17 +22,17 @@ final class ListPops {
 
     private ListPops() {}
 
-    static void define(CommandTable table) {
-        defineEnd(table, "lpop", "first", false);
-        defineEnd(table, "rpop", "last", true);
-        add(table, "lmpop", -4, "write", "7.0.0")
+    static void define(Family lists) {
+        defineEnd(lists, "lpop", "first", false);
+        defineEnd(lists, "rpop", "last", true);
+        add(lists, "lmpop", -4, "write", "7.0.0")
                 .countedKeys(1, Pops.KEY_FLAGS)
                 .doc("Removes and returns elements of the first list that exists.", MULTIPLE)
                 .runs(in -> {
                     Pops.Multiple request = Pops.Multiple.parse(in, 1, "left", "right");
                     return Pops.fromFirst(in, request.keys(), key -> popNamed(in, key, request));
                 });
-        add(table, "blmpop", -5, "write blocking", "7.0.0")
+        add(lists, "blmpop", -5, "write blocking", "7.0.0")
                 .countedKeys(2, Pops.KEY_FLAGS)
                 .doc("Works like LMPOP, but waits for an element.", "timeout " + MULTIPLE)
                 .runs(in -> {
@@ -41,37 +41,37 @@ final class ListPops {
                     return Pops.fromFirstOrBlock(
                             in, request.keys(), ValueType.LIST, timeout, key -> popNamed(in, key, request));
                 });
-        addMove(table, "lmove", 5, "write denyoom", "6.2.0")
+        addMove(lists, "lmove", 5, "write denyoom", "6.2.0")
                 .doc("Moves an element from an end of a list to an end of another list.", MOVE)
                 .runs(in -> move(in, isRight(in, 3), isRight(in, 4)));
-        addMove(table, "rpoplpush", 3, "write denyoom", "1.2.0")
+        addMove(lists, "rpoplpush", 3, "write denyoom", "1.2.0")
                 .doc("Moves the last element of a list to the start of another list.", "source destination")
                 .runs(in -> move(in, true, false));
-        addMove(table, "blmove", 6, BLOCKING_MOVE, "6.2.0")
+        addMove(lists, "blmove", 6, BLOCKING_MOVE, "6.2.0")
                 .doc("Works like LMOVE, but waits for an element.", MOVE + " timeout")
                 .runs(in -> moveOrBlock(in, isRight(in, 3), isRight(in, 4)));
-        addMove(table, "brpoplpush", 4, BLOCKING_MOVE, "2.2.0")
+        addMove(lists, "brpoplpush", 4, BLOCKING_MOVE, "2.2.0")
                 .doc("Works like RPOPLPUSH, but waits for an element.", "source destination timeout")
                 .runs(in -> moveOrBlock(in, true, false));
     }
 
-    private static void defineEnd(CommandTable table, String name, String end, boolean last) {
-        add(table, name, -2, "write fast", "1.0.0")
+    private static void defineEnd(Family lists, String name, String end, boolean last) {
+        add(lists, name, -2, "write fast", "1.0.0")
                 .key(1, 0, 1, Pops.KEY_FLAGS)
                 .doc("Removes and returns the " + end + " elements of a list.", "key [count]")
                 .runs(in -> pop(in, name, last));
-        add(table, "b" + name, -3, "write noscript blocking", "2.0.0")
+        add(lists, "b" + name, -3, "write noscript blocking", "2.0.0")
                 .key(1, -2, 1, Pops.KEY_FLAGS)
                 .doc("Waits for a list, and removes and returns its " + end + " element.", "key [key ...] timeout")
                 .runs(in -> popOrBlock(in, last));
     }
 
-    private static CommandSpec add(CommandTable table, String name, int arity, String flags, String since) {
-        return ListCommands.add(table, name, arity, flags).since(since).complexity(PER_ELEMENT);
+    private static CommandSpec add(Family lists, String name, int arity, String flags, String since) {
+        return lists.add(name, arity, since, flags).complexity(PER_ELEMENT);
     }
 
-    private static CommandSpec addMove(CommandTable table, String name, int arity, String flags, String since) {
-        return add(table, name, arity, flags, since)
+    private static CommandSpec addMove(Family lists, String name, int arity, String flags, String since) {
+        return add(lists, name, arity, flags, since)
                 .key(1, 0, 1, Pops.KEY_FLAGS)
                 .key(2, 0, 1, "RW insert");
     }

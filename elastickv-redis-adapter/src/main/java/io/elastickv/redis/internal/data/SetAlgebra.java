@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.collection.SetValue;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.syntax.Ascii;
 import io.elastickv.redis.internal.command.syntax.CommandException;

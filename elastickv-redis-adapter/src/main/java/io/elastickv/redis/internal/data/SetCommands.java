@@ -3,6 +3,7 @@ package io.elastickv.redis.internal.data;
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.collection.SetValue;
 import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.resp.Replies;
@@ -22,7 +23,7 @@ public final class SetCommands {
 
     /** Adds all commands for sets to the table. */
     public static void define(CommandTable table) {
-        Family set = new Family(table, "set");
+        Family set = Family.collections(table, "set");
         set.add("sadd", -3, "1.0.0", "write denyoom fast", "RW insert")
                 .doc("Adds members to a set.", "key member [member ...]")
                 .runs(in -> Reply.integer(add(in, in.key(1), members(in))));

@@ -3,7 +3,7 @@ package io.elastickv.redis.internal.data;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.collection.SortedSetValue.Scored;
-import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.data.SortedSetResults.Shape;
@@ -67,25 +67,27 @@ final class SortedSetAlgebra {
         this.checkTime = checkTime;
     }
 
-    static void define(CommandTable table) {
-        define(table, "zunion", Operation.UNION, "2.0.0", WEIGHTED);
-        define(table, "zinter", Operation.INTERSECTION, "2.0.0", WEIGHTED);
-        define(table, "zdiff", Operation.DIFFERENCE, "6.2.0", KEYS);
-        SortedSetCommands.add(table, "zintercard", -3, "readonly", "7.0.0")
+    static void define(Family sortedSets) {
+        define(sortedSets, "zunion", Operation.UNION, "2.0.0", WEIGHTED);
+        define(sortedSets, "zinter", Operation.INTERSECTION, "2.0.0", WEIGHTED);
+        define(sortedSets, "zdiff", Operation.DIFFERENCE, "6.2.0", KEYS);
+        sortedSets
+                .add("zintercard", -3, "7.0.0", "readonly")
                 .countedKeys(1, "RO access")
                 .doc("Returns the size of the intersection of sorted sets.", KEYS + " [LIMIT limit]")
                 .runs(in -> run(in, "zintercard", Operation.INTERSECTION, Output.COUNT));
     }
 
-    private static void define(CommandTable table, String name, Operation operation, String storeSince, String syntax) {
+    private static void define(Family sortedSets, String name, Operation operation, String storeSince, String syntax) {
         String result = "the " + operation.name().toLowerCase(Locale.ROOT) + " of sorted sets.";
-        SortedSetCommands.add(table, name, -3, "readonly", "6.2.0")
+        sortedSets
+                .add(name, -3, "6.2.0", "readonly")
                 .countedKeys(1, "RO access")
                 .doc("Returns " + result, syntax + " [WITHSCORES]")
                 .runs(in -> run(in, name, operation, Output.REPLY));
         String storeName = name + "store";
-        SortedSetCommands.add(table, storeName, -4, "write denyoom", storeSince)
-                .key(1, 0, 1, "OW update")
+        sortedSets
+                .add(storeName, -4, storeSince, "write denyoom", "OW update")
                 .countedKeys(2, "RO access")
                 .doc("Stores " + result, "destination " + syntax)
                 .runs(in -> run(in, storeName, operation, Output.STORE));

@@ -3,8 +3,8 @@ package io.elastickv.redis.internal.data;
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.collection.SortedSetValue;
 import io.elastickv.embedded.internal.collection.SortedSetValue.Scored;
-import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.data.SortedSetResults.Shape;
@@ -46,57 +46,55 @@ public final class SortedSetCommands {
 
     /** Adds all sorted set commands to the table. */
     public static void define(CommandTable table) {
-        add(table, "zadd", -4, "write denyoom fast", "1.2.0")
-                .key(1, 0, 1, "RW update")
+        Family sortedSets = Family.collections(table, "sorted-set");
+        sortedSets
+                .add("zadd", -4, "1.2.0", "write denyoom fast", "RW update")
                 .doc(
                         "Adds members or changes their scores.",
                         "key [NX|XX] [GT|LT] [CH] [INCR] score member [score member ...]")
                 .runs(in -> put(in, EnumSet.noneOf(Option.class)));
-        add(table, "zincrby", 4, "write denyoom fast", "1.2.0")
-                .key(1, 0, 1, "RW access update")
+        sortedSets
+                .add("zincrby", 4, "1.2.0", "write denyoom fast", "RW access update")
                 .doc("Adds a number to the score of a member.", "key increment member")
                 .runs(in -> put(in, EnumSet.of(Option.INCR)));
-        add(table, "zrem", -3, "write fast", "1.2.0")
-                .key(1, 0, 1, "RW delete")
+        sortedSets
+                .add("zrem", -3, "1.2.0", "write fast", "RW delete")
                 .doc("Removes members.", "key member [member ...]")
                 .runs(SortedSetCommands::remove);
-        add(table, "zcard", 2, "readonly fast", "1.2.0")
-                .key(1, 0, 1, "RO")
+        sortedSets
+                .add("zcard", 2, "1.2.0", "readonly fast", "RO")
                 .complexity("O(1)")
                 .doc("Returns the number of members.", "key")
                 .runs(SortedSetCommands::size);
-        addRead(table, "zscore", 3, "readonly fast", "1.2.0")
+        sortedSets
+                .add("zscore", 3, "1.2.0", "readonly fast", "RO access")
                 .doc("Returns the score of a member.", "key member")
                 .runs(in -> score(find(in), in.raw(2)));
-        addRead(table, "zmscore", -3, "readonly fast", "6.2.0")
+        sortedSets
+                .add("zmscore", -3, "6.2.0", "readonly fast", "RO access")
                 .doc("Returns the scores of several members.", "key member [member ...]")
                 .runs(SortedSetCommands::scores);
-        addRead(table, "zrank", 3, "readonly fast", "2.0.0")
+        sortedSets
+                .add("zrank", 3, "2.0.0", "readonly fast", "RO access")
                 .doc("Returns the position of a member, counted from the lowest score.", "key member")
                 .runs(in -> rank(in, false));
-        addRead(table, "zrevrank", 3, "readonly fast", "2.0.0")
+        sortedSets
+                .add("zrevrank", 3, "2.0.0", "readonly fast", "RO access")
                 .doc("Returns the position of a member, counted from the highest score.", "key member")
                 .runs(in -> rank(in, true));
-        addRead(table, "zrandmember", -2, "readonly", "6.2.0")
+        sortedSets
+                .add("zrandmember", -2, "6.2.0", "readonly", "RO access")
                 .tips("nondeterministic_output")
                 .doc("Returns random members.", "key [count [WITHSCORES]]")
                 .runs(SortedSetCommands::random);
-        addRead(table, "zscan", -3, "readonly", "2.8.0")
+        sortedSets
+                .add("zscan", -3, "2.8.0", "readonly", "RO access")
                 .tips("nondeterministic_output")
                 .doc("Iterates over the members and their scores.", "key cursor [MATCH pattern] [COUNT count]")
                 .runs(SortedSetCommands::scan);
-        SortedSetRanges.define(table);
-        SortedSetPops.define(table);
-        SortedSetAlgebra.define(table);
-    }
-
-    static CommandSpec add(CommandTable table, String name, int arity, String flags, String since) {
-        return new Family(table, "sortedset").add(name, arity, since, flags).group("sorted-set");
-    }
-
-    /** Adds a command that reads the key in its first argument. */
-    static CommandSpec addRead(CommandTable table, String name, int arity, String flags, String since) {
-        return add(table, name, arity, flags, since).key(1, 0, 1, "RO access");
+        SortedSetRanges.define(sortedSets);
+        SortedSetPops.define(sortedSets);
+        SortedSetAlgebra.define(sortedSets);
     }
 
     /** Returns the sorted set that the first argument names, or null if the key does not exist. */

@@ -4,7 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.collection.SortedSetValue;
 import io.elastickv.embedded.internal.collection.SortedSetValue.Scored;
 import io.elastickv.embedded.internal.collection.ValueType;
-import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.data.SortedSetResults.Shape;
@@ -19,17 +19,19 @@ final class SortedSetPops {
 
     private SortedSetPops() {}
 
-    static void define(CommandTable table) {
-        defineEnd(table, "zpopmin", "lowest", false);
-        defineEnd(table, "zpopmax", "highest", true);
-        SortedSetCommands.add(table, "zmpop", -4, "write", "7.0.0")
+    static void define(Family sortedSets) {
+        defineEnd(sortedSets, "zpopmin", "lowest", false);
+        defineEnd(sortedSets, "zpopmax", "highest", true);
+        sortedSets
+                .add("zmpop", -4, "7.0.0", "write")
                 .countedKeys(1, Pops.KEY_FLAGS)
                 .doc("Removes and returns members of the first sorted set that exists.", MULTIPLE)
                 .runs(in -> {
                     Pops.Multiple request = Pops.Multiple.parse(in, 1, "min", "max");
                     return Pops.fromFirst(in, request.keys(), key -> popNamed(in, key, request));
                 });
-        SortedSetCommands.add(table, "bzmpop", -5, "write blocking", "7.0.0")
+        sortedSets
+                .add("bzmpop", -5, "7.0.0", "write blocking")
                 .countedKeys(2, Pops.KEY_FLAGS)
                 .doc("Works like ZMPOP, but waits for a member.", "timeout " + MULTIPLE)
                 .runs(in -> {
@@ -40,12 +42,13 @@ final class SortedSetPops {
                 });
     }
 
-    private static void defineEnd(CommandTable table, String name, String end, boolean highest) {
-        SortedSetCommands.add(table, name, -2, "write fast", "5.0.0")
-                .key(1, 0, 1, Pops.KEY_FLAGS)
+    private static void defineEnd(Family sortedSets, String name, String end, boolean highest) {
+        sortedSets
+                .add(name, -2, "5.0.0", "write fast", Pops.KEY_FLAGS)
                 .doc("Removes and returns the members with the " + end + " scores.", "key [count]")
                 .runs(in -> pop(in, highest));
-        SortedSetCommands.add(table, "b" + name, -3, "write noscript blocking fast", "5.0.0")
+        sortedSets
+                .add("b" + name, -3, "5.0.0", "write noscript blocking fast")
                 .key(1, -2, 1, Pops.KEY_FLAGS)
                 .doc(
                         "Waits for a sorted set, and removes and returns the member with the " + end + " score.",

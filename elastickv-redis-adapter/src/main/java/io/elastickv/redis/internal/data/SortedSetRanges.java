@@ -3,7 +3,7 @@ package io.elastickv.redis.internal.data;
 import io.elastickv.embedded.internal.collection.SortedSetValue;
 import io.elastickv.embedded.internal.collection.SortedSetValue.Scored;
 import io.elastickv.redis.internal.command.CommandSpec;
-import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.data.SortedSetResults.Shape;
@@ -27,53 +27,54 @@ final class SortedSetRanges {
 
     private SortedSetRanges() {}
 
-    static void define(CommandTable table) {
-        defineRead(table, "zrange", "1.2.0", null, false)
+    static void define(Family sortedSets) {
+        defineRead(sortedSets, "zrange", "1.2.0", null, false)
                 .doc("Returns the members in a range.", "key start stop" + OPTIONS + " [WITHSCORES]");
-        defineRead(table, "zrevrange", "1.2.0", SortedSetBounds.RANK, true)
+        defineRead(sortedSets, "zrevrange", "1.2.0", SortedSetBounds.RANK, true)
                 .doc("Returns the members between two positions, highest first.", "key start stop [WITHSCORES]");
-        defineRead(table, "zrangebyscore", "1.0.5", SortedSetBounds.SCORE, false)
+        defineRead(sortedSets, "zrangebyscore", "1.0.5", SortedSetBounds.SCORE, false)
                 .doc("Returns the members between two scores.", "key min max [WITHSCORES] [LIMIT offset count]");
-        defineRead(table, "zrevrangebyscore", "2.2.0", SortedSetBounds.SCORE, true)
+        defineRead(sortedSets, "zrevrangebyscore", "2.2.0", SortedSetBounds.SCORE, true)
                 .doc(
                         "Returns the members between two scores, highest first.",
                         "key max min [WITHSCORES] [LIMIT offset count]");
-        defineRead(table, "zrangebylex", "2.8.9", SortedSetBounds.LEX, false)
+        defineRead(sortedSets, "zrangebylex", "2.8.9", SortedSetBounds.LEX, false)
                 .doc("Returns the members between two strings.", "key min max [LIMIT offset count]");
-        defineRead(table, "zrevrangebylex", "2.8.9", SortedSetBounds.LEX, true)
+        defineRead(sortedSets, "zrevrangebylex", "2.8.9", SortedSetBounds.LEX, true)
                 .doc("Returns the members between two strings, highest first.", "key max min [LIMIT offset count]");
-        SortedSetCommands.add(table, "zrangestore", -5, "write denyoom", "6.2.0")
-                .key(1, 0, 1, "OW update")
+        sortedSets
+                .add("zrangestore", -5, "6.2.0", "write denyoom", "OW update")
                 .key(2, 0, 1, "RO access")
                 .doc("Stores the members in a range under another key.", "destination source min max" + OPTIONS)
                 .runs(SortedSetRanges::store);
-        SortedSetCommands.addRead(table, "zcount", 4, "readonly fast", "2.0.0")
+        sortedSets
+                .add("zcount", 4, "2.0.0", "readonly fast", "RO access")
                 .complexity("O(log(N)) where N is the size of the sorted set.")
                 .doc("Counts the members between two scores.", "key min max")
                 .runs(in -> count(in, SortedSetBounds.SCORE));
-        SortedSetCommands.addRead(table, "zlexcount", 4, "readonly fast", "2.8.9")
+        sortedSets
+                .add("zlexcount", 4, "2.8.9", "readonly fast", "RO access")
                 .complexity("O(log(N)) where N is the size of the sorted set.")
                 .doc("Counts the members between two strings.", "key min max")
                 .runs(in -> count(in, SortedSetBounds.LEX));
-        defineRemove(table, "zremrangebyrank", "2.0.0", SortedSetBounds.RANK)
+        defineRemove(sortedSets, "zremrangebyrank", "2.0.0", SortedSetBounds.RANK)
                 .doc("Removes the members between two positions.", "key start stop");
-        defineRemove(table, "zremrangebyscore", "1.2.0", SortedSetBounds.SCORE)
+        defineRemove(sortedSets, "zremrangebyscore", "1.2.0", SortedSetBounds.SCORE)
                 .doc("Removes the members between two scores.", "key min max");
-        defineRemove(table, "zremrangebylex", "2.8.9", SortedSetBounds.LEX)
+        defineRemove(sortedSets, "zremrangebylex", "2.8.9", SortedSetBounds.LEX)
                 .doc("Removes the members between two strings.", "key min max");
     }
 
     private static CommandSpec defineRead(
-            CommandTable table, String name, String since, @Nullable SortedSetBounds bounds, boolean reverse) {
-        return SortedSetCommands.addRead(table, name, -4, "readonly", since)
+            Family sortedSets, String name, String since, @Nullable SortedSetBounds bounds, boolean reverse) {
+        return sortedSets
+                .add(name, -4, since, "readonly", "RO access")
                 .complexity(COMPLEXITY)
                 .runs(in -> read(in, parse(in, 1, bounds, reverse)));
     }
 
-    private static CommandSpec defineRemove(CommandTable table, String name, String since, SortedSetBounds bounds) {
-        return SortedSetCommands.add(table, name, 4, "write", since)
-                .key(1, 0, 1, "RW delete")
-                .runs(in -> remove(in, name, bounds));
+    private static CommandSpec defineRemove(Family sortedSets, String name, String since, SortedSetBounds bounds) {
+        return sortedSets.add(name, 4, since, "write", "RW delete").runs(in -> remove(in, name, bounds));
     }
 
     /**

@@ -61,7 +61,7 @@ final class Commands {
         StreamCommands.define(table);
         new KeyCommands().define(table);
         new ExpiryCommands(server.clock()).define(table);
-        new TransactionCommands(server).define(table);
+        TransactionCommands.define(table);
         UnsupportedCommands.define(table);
         ScriptCommands.define(table, server);
         FunctionCommands.define(table);

@@ -1,9 +1,9 @@
 package io.elastickv.redis.internal.stream;
 
 import io.elastickv.redis.internal.command.CommandSpec;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.syntax.CommandException;
-import io.elastickv.redis.internal.data.Family;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.List;
@@ -50,24 +50,19 @@ final class GroupCommands {
     static void define(Family stream) {
         CommandSpec xgroup =
                 stream.table().container("xgroup", "stream", "5.0.0", "Manages the consumer groups of a stream.");
-        stream.describe(xgroup.sub("create", -5), "5.0.0", "write denyoom")
-                .key(2, 0, 1, "RW insert")
+        stream.sub(xgroup, "create", -5, "5.0.0", "write denyoom", "RW insert")
                 .doc("Creates a consumer group.", "key group id [MKSTREAM] [ENTRIESREAD entries-read]")
                 .runs(GroupCommands::create);
-        stream.describe(xgroup.sub("setid", -5), "5.0.0", "write")
-                .key(2, 0, 1, "RW update")
+        stream.sub(xgroup, "setid", -5, "5.0.0", "write", "RW update")
                 .doc("Sets the last delivered ID of a group.", "key group id [ENTRIESREAD entries-read]")
                 .runs(GroupCommands::setId);
-        stream.describe(xgroup.sub("destroy", 4), "5.0.0", "write")
-                .key(2, 0, 1, "RW delete")
+        stream.sub(xgroup, "destroy", 4, "5.0.0", "write", "RW delete")
                 .doc("Deletes a consumer group.", "key group")
                 .runs(GroupCommands::destroy);
-        stream.describe(xgroup.sub("createconsumer", 5), "6.2.0", "write denyoom")
-                .key(2, 0, 1, "RW insert")
+        stream.sub(xgroup, "createconsumer", 5, "6.2.0", "write denyoom", "RW insert")
                 .doc("Adds a consumer to a group.", "key group consumer")
                 .runs(GroupCommands::createConsumer);
-        stream.describe(xgroup.sub("delconsumer", 5), "5.0.0", "write")
-                .key(2, 0, 1, "RW delete")
+        stream.sub(xgroup, "delconsumer", 5, "5.0.0", "write", "RW delete")
                 .doc("Deletes a consumer and its pending entries.", "key group consumer")
                 .runs(GroupCommands::deleteConsumer);
         xgroup.help("5.0.0", HELP).categories("stream");

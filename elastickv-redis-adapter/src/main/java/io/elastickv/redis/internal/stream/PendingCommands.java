@@ -1,8 +1,8 @@
 package io.elastickv.redis.internal.stream;
 
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.syntax.CommandException;
-import io.elastickv.redis.internal.data.Family;
 import io.elastickv.redis.internal.data.ReplyBudget;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;

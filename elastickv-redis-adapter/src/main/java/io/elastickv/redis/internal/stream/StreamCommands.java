@@ -1,9 +1,9 @@
 package io.elastickv.redis.internal.stream;
 
 import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.syntax.CommandException;
-import io.elastickv.redis.internal.data.Family;
 import io.elastickv.redis.internal.data.ReplyBudget;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
@@ -21,7 +21,7 @@ public final class StreamCommands {
 
     /** Adds all commands for streams to the table. */
     public static void define(CommandTable table) {
-        Family stream = new Family(table, "stream");
+        Family stream = Family.collections(table, "stream");
         stream.add("xadd", -5, "5.0.0", "write denyoom fast")
                 .key(1, 0, 1, "RW update", "Trimming may remove entries, so the command does not only insert.")
                 .tips("nondeterministic_output")

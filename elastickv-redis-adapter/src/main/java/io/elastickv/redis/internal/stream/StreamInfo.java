@@ -1,8 +1,8 @@
 package io.elastickv.redis.internal.stream;
 
 import io.elastickv.redis.internal.command.CommandSpec;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
-import io.elastickv.redis.internal.data.Family;
 import io.elastickv.redis.internal.data.ReplyBudget;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
@@ -28,16 +28,13 @@ final class StreamInfo {
     static void define(Family stream) {
         CommandSpec xinfo = stream.table()
                 .container("xinfo", "stream", "5.0.0", "Describes a stream, its groups or their consumers.");
-        stream.describe(xinfo.sub("stream", -3), "5.0.0", "readonly")
-                .key(2, 0, 1, "RO access")
+        stream.sub(xinfo, "stream", -3, "5.0.0", "readonly", "RO access")
                 .doc("Describes a stream.", "key [FULL [COUNT count]]")
                 .runs(StreamInfo::describe);
-        stream.describe(xinfo.sub("groups", 3), "5.0.0", "readonly")
-                .key(2, 0, 1, "RO access")
+        stream.sub(xinfo, "groups", 3, "5.0.0", "readonly", "RO access")
                 .doc("Lists the consumer groups of a stream.", "key")
                 .runs(in -> new ReplyBudget().array(Group.all(stream(in)), StreamInfo::summary));
-        stream.describe(xinfo.sub("consumers", 4), "5.0.0", "readonly")
-                .key(2, 0, 1, "RO access")
+        stream.sub(xinfo, "consumers", 4, "5.0.0", "readonly", "RO access")
                 .tips("nondeterministic_output")
                 .doc("Lists the consumers of a group.", "key group")
                 .runs(StreamInfo::consumers);

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.collection.ValueType;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.syntax.CommandException;
-import io.elastickv.redis.internal.data.Family;
 import io.elastickv.redis.internal.data.ReplyBudget;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;

@@ -31,76 +31,57 @@ public final class ClientCommands {
     public void define(CommandTable table) {
         CommandSpec client =
                 table.container("client", "connection", "2.4.0", "Shows and manages this adapter's connections.");
-        sub(client, "id", 2, FLAGS, "5.0.0", "Returns this connection's ID.", "")
+        client.sub("id", 2, "5.0.0", FLAGS, "Returns this connection's ID.")
                 .does(call -> call.reply(Reply.integer(call.client().id())));
-        sub(client, "info", 2, FLAGS, "6.2.0", "Describes this connection.", "")
+        client.sub("info", 2, "6.2.0", FLAGS, "Describes this connection.")
                 .tips("nondeterministic_output")
                 .does(call -> call.reply(Reply.verbatim(call.client().describe() + "\n")));
-        sub(
-                        client,
-                        "list",
-                        -2,
-                        ADMIN_FLAGS,
-                        "2.4.0",
-                        "Describes the connections.",
-                        "[TYPE (NORMAL|MASTER|REPLICA|PUBSUB)] [ID client-id [client-id ...]]")
+        client.sub("list", -2, "2.4.0", ADMIN_FLAGS, "Describes the connections.")
+                .syntax("[TYPE (NORMAL|MASTER|REPLICA|PUBSUB)] [ID client-id [client-id ...]]")
                 .tips("nondeterministic_output")
                 .complexity("O(N) where N is the number of client connections")
                 .does(this::list);
-        sub(
-                        client,
-                        "kill",
-                        -3,
-                        ADMIN_FLAGS,
-                        "2.4.0",
-                        "Closes connections.",
-                        "(ip:port|([ID client-id] [TYPE (NORMAL|MASTER|SLAVE|REPLICA|PUBSUB)] [USER username]"
-                                + " [ADDR ip:port] [LADDR ip:port] [SKIPME (YES|NO)]))")
+        client.sub("kill", -3, "2.4.0", ADMIN_FLAGS, "Closes connections.")
+                .syntax("(ip:port|([ID client-id] [TYPE (NORMAL|MASTER|SLAVE|REPLICA|PUBSUB)] [USER username]"
+                        + " [ADDR ip:port] [LADDR ip:port] [SKIPME (YES|NO)]))")
                 .complexity("O(N) where N is the number of client connections")
                 .does(this::kill);
-        sub(client, "getname", 2, FLAGS, "2.6.9", "Returns the connection's name.", "")
+        client.sub("getname", 2, "2.6.9", FLAGS, "Returns the connection's name.")
                 .does(call -> {
                     String name = call.client().name();
                     call.reply(name.isEmpty() ? Replies.NULL : Reply.bulk(name.getBytes(ISO_8859_1)));
                 });
-        sub(client, "setname", 3, FLAGS, "2.6.9", "Names the connection.", "connection-name")
+        client.sub("setname", 3, "2.6.9", FLAGS, "Names the connection.")
+                .syntax("connection-name")
                 .does(call -> {
                     checkName(call, 2, "Client names");
                     call.client().name(new String(call.raw(2), ISO_8859_1));
                     call.reply(Replies.OK);
                 });
-        sub(
-                        client,
-                        "setinfo",
-                        4,
-                        FLAGS,
-                        "7.2.0",
-                        "Sets the client library's name or version.",
-                        "(LIB-NAME libname|LIB-VER libver)")
+        client.sub("setinfo", 4, "7.2.0", FLAGS, "Sets the client library's name or version.")
+                .syntax("(LIB-NAME libname|LIB-VER libver)")
                 .does(ClientCommands::setInfo);
-        sub(
-                        client,
-                        "no-evict",
-                        3,
-                        ADMIN_FLAGS,
-                        "7.0.0",
-                        "Has no effect: clients are never evicted for memory.",
-                        "(ON|OFF)")
+        client.sub("no-evict", 3, "7.0.0", ADMIN_FLAGS, "Has no effect: clients are never evicted for memory.")
+                .syntax("(ON|OFF)")
                 .does(call -> onOff(call, 'e'));
-        sub(client, "no-touch", 3, FLAGS, "7.2.0", "Has no effect: accesses are not recorded.", "(ON|OFF)")
+        client.sub("no-touch", 3, "7.2.0", FLAGS, "Has no effect: accesses are not recorded.")
+                .syntax("(ON|OFF)")
                 .does(call -> onOff(call, 'T'));
-        sub(client, "reply", 3, FLAGS, "3.2.0", "Switches replies on or off.", "(ON|OFF|SKIP)")
+        client.sub("reply", 3, "3.2.0", FLAGS, "Switches replies on or off.")
+                .syntax("(ON|OFF|SKIP)")
                 .inTransactions(false)
                 .does(ClientCommands::replies);
         defineTrackingAndBlocking(client);
-        sub(client, "pause", -3, ADMIN_FLAGS, "3.0.0", "Pauses all clients of this node.", "timeout [WRITE|ALL]")
+        client.sub("pause", -3, "3.0.0", ADMIN_FLAGS, "Pauses all clients of this node.")
+                .syntax("timeout [WRITE|ALL]")
                 .does(this::pause);
-        sub(client, "unpause", 2, ADMIN_FLAGS, "6.2.0", "Ends the pause of this node's clients.", "")
+        client.sub("unpause", 2, "6.2.0", ADMIN_FLAGS, "Ends the pause of this node's clients.")
                 .does(call -> {
                     server.unpause();
                     call.reply(Replies.OK);
                 });
-        client.help("5.0.0", HELP).categories("connection");
+        client.help("5.0.0", HELP);
+        client.subcommands().forEach(sub -> sub.categories("connection"));
     }
 
     /**
@@ -108,20 +89,15 @@ public final class ClientCommands {
      * about tracking are constant.
      */
     private void defineTrackingAndBlocking(CommandSpec client) {
-        sub(client, "getredir", 2, FLAGS, "6.0.0", "Always returns -1: key tracking is not supported.", "")
+        client.sub("getredir", 2, "6.0.0", FLAGS, "Always returns -1: key tracking is not supported.")
                 .does(call -> call.reply(Reply.integer(-1)));
-        sub(client, "trackinginfo", 2, FLAGS, "6.2.0", "Reports that key tracking is off.", "")
+        client.sub("trackinginfo", 2, "6.2.0", FLAGS, "Reports that key tracking is off.")
                 .does(call -> call.reply(NOTHING_TRACKED));
-        sub(client, "tracking", -3, FLAGS, "6.0.0", "Accepts only OFF: key tracking is not supported.", "(ON|OFF)")
+        client.sub("tracking", -3, "6.0.0", FLAGS, "Accepts only OFF: key tracking is not supported.")
+                .syntax("(ON|OFF)")
                 .does(ClientCommands::tracking);
-        sub(
-                        client,
-                        "unblock",
-                        -3,
-                        ADMIN_FLAGS,
-                        "5.0.0",
-                        "Ends the wait of a blocked client.",
-                        "client-id [TIMEOUT|ERROR]")
+        client.sub("unblock", -3, "5.0.0", ADMIN_FLAGS, "Ends the wait of a blocked client.")
+                .syntax("client-id [TIMEOUT|ERROR]")
                 .does(this::unblock);
     }
 
@@ -159,15 +135,6 @@ public final class ClientCommands {
                 ? Reply.error("UNBLOCKED client unblocked via CLIENT UNBLOCK")
                 : null;
         call.reply(server.unblock(call.integer(2), error), Reply::integer);
-    }
-
-    private static CommandSpec sub(
-            CommandSpec client, String name, int arity, String flags, String since, String summary, String syntax) {
-        return client.sub(name, arity)
-                .flags(flags)
-                .categories("connection")
-                .since(since)
-                .doc(summary, syntax);
     }
 
     private static final List<String> HELP = List.of(

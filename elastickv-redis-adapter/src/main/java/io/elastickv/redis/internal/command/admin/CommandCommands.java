@@ -26,6 +26,8 @@ public final class CommandCommands {
     /** A description needs a thousand times the memory of a name. The limit is twice the number of Redis commands. */
     private static final int MAX_NAMES = 1000;
 
+    private static final String FLAGS = "loading stale";
+
     private final CommandTable table;
 
     // All clients share these large replies.
@@ -41,7 +43,7 @@ public final class CommandCommands {
 
     public void define() {
         CommandSpec command = table.add("command", -1)
-                .flags("loading stale")
+                .flags(FLAGS)
                 .categories("connection")
                 .group("server")
                 .since("2.8.13")
@@ -49,43 +51,28 @@ public final class CommandCommands {
                 .complexity("O(N) where N is the total number of Redis commands")
                 .doc("Describes commands.", "")
                 .does(call -> call.reply(allInfos()));
-        sub(command, "count", 2, "2.8.13", "Returns the number of commands.", "")
+        command.sub("count", 2, "2.8.13", FLAGS, "Returns the number of commands.")
                 .does(call -> call.reply(Reply.integer(table.commands().size())));
-        sub(command, "info", -2, "2.8.13", "Describes commands for clients.", "[command-name [command-name ...]]")
+        command.sub("info", -2, "2.8.13", FLAGS, "Describes commands for clients.")
+                .syntax("[command-name [command-name ...]]")
                 .tips("nondeterministic_output_order")
                 .does(this::info);
-        sub(command, "docs", -2, "7.0.0", "Describes commands for humans.", "[command-name [command-name ...]]")
+        command.sub("docs", -2, "7.0.0", FLAGS, "Describes commands for humans.")
+                .syntax("[command-name [command-name ...]]")
                 .tips("nondeterministic_output_order")
                 .does(this::docs);
-        sub(
-                        command,
-                        "list",
-                        -2,
-                        "7.0.0",
-                        "Lists the commands.",
-                        "[FILTERBY (MODULE module-name|ACLCAT category|PATTERN pattern)]")
+        command.sub("list", -2, "7.0.0", FLAGS, "Lists the commands.")
+                .syntax("[FILTERBY (MODULE module-name|ACLCAT category|PATTERN pattern)]")
                 .tips("nondeterministic_output_order")
                 .does(this::list);
-        sub(command, "getkeys", -4, "2.8.13", "Extracts the keys from a command.", "command [arg [arg ...]]")
+        command.sub("getkeys", -4, "2.8.13", FLAGS, "Extracts the keys from a command.")
+                .syntax("command [arg [arg ...]]")
                 .does(call -> keys(call, false));
-        sub(
-                        command,
-                        "getkeysandflags",
-                        -4,
-                        "7.0.0",
-                        "Extracts the keys and their access flags from a command.",
-                        "command [arg [arg ...]]")
+        command.sub("getkeysandflags", -4, "7.0.0", FLAGS, "Extracts the keys and their access flags from a command.")
+                .syntax("command [arg [arg ...]]")
                 .does(call -> keys(call, true));
-        command.help("5.0.0", HELP).categories("connection");
-    }
-
-    private static CommandSpec sub(
-            CommandSpec command, String name, int arity, String since, String summary, String syntax) {
-        return command.sub(name, arity)
-                .flags("loading stale")
-                .categories("connection")
-                .since(since)
-                .doc(summary, syntax);
+        command.help("5.0.0", HELP);
+        command.subcommands().forEach(sub -> sub.categories("connection"));
     }
 
     private static final List<String> HELP = List.of(

@@ -57,35 +57,26 @@ public final class ConfigCommands {
     public void define(CommandTable table) {
         CommandSpec config =
                 table.container("config", "server", "2.0.0", "Shows this adapter's settings as Redis parameters.");
-        sub(config, "get", -3, "2.0.0", "Returns the current values of parameters.", "parameter [parameter ...]")
+        config.sub("get", -3, "2.0.0", FLAGS, "Returns the current values of parameters.")
+                .syntax("parameter [parameter ...]")
                 .complexity("O(N) when N is the number of configuration parameters provided")
                 .alone()
                 .does(this::get);
-        sub(
-                        config,
-                        "set",
-                        -4,
-                        "2.0.0",
-                        "Selects keyspace notifications, or sets tuning parameters.",
-                        "parameter value [parameter value ...]")
+        config.sub("set", -4, "2.0.0", FLAGS, "Selects keyspace notifications, or sets tuning parameters.")
+                .syntax("parameter value [parameter value ...]")
                 .complexity("O(N) when N is the number of configuration parameters provided")
                 .tips("request_policy:all_nodes response_policy:all_succeeded")
                 .alone()
                 .does(this::set);
-        sub(config, "resetstat", 2, "2.0.0", "Sets the counters of INFO back to 0.", "")
+        config.sub("resetstat", 2, "2.0.0", FLAGS, "Sets the counters of INFO back to 0.")
                 .does(call -> {
                     server.statistics().reset();
                     table.resetStatistics();
                     call.reply(Replies.OK);
                 });
-        sub(config, "rewrite", 2, "2.8.0", "Always fails: there is no configuration file.", "")
+        config.sub("rewrite", 2, "2.8.0", FLAGS, "Always fails: there is no configuration file.")
                 .does(call -> call.reply(Reply.error("ERR The server is running without a config file")));
         config.help("5.0.0", HELP);
-    }
-
-    private static CommandSpec sub(
-            CommandSpec config, String name, int arity, String since, String summary, String syntax) {
-        return config.sub(name, arity).flags(FLAGS).since(since).doc(summary, syntax);
     }
 
     private static final List<String> HELP = List.of(

@@ -10,6 +10,7 @@ import io.elastickv.redis.internal.command.ClientState;
 import io.elastickv.redis.internal.command.CommandRunner;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Futures;
 import io.elastickv.redis.internal.command.Handler;
 import io.elastickv.redis.internal.command.Server;
@@ -36,61 +37,67 @@ public final class ConnectionCommands {
     }
 
     public void define(CommandTable table) {
-        connection(table, "ping", -1, "fast")
+        Family connection = new Family(table, "connection", "connection", "O(1)");
+        connection
+                .add("ping", -1, "1.0.0", "fast")
                 .tips("request_policy:all_shards response_policy:all_succeeded")
                 .doc("Returns PONG or the given message.", "[message]")
                 .inScripts(ConnectionCommands::ping)
                 .does(call ->
                         call.reply(call.client().subscriber().isRestricted() ? subscriberPing(call) : ping(call)));
-        connection(table, "echo", 2, "loading stale fast")
+        connection
+                .add("echo", 2, "1.0.0", "loading stale fast")
                 .doc("Sends its argument back.", "message")
                 .inScripts(in -> Reply.bulk(in.raw(1)))
                 .does(call -> call.reply(Reply.bulk(call.raw(1))));
-        connection(table, "hello", -1, ENTRY_FLAGS)
+        connection
+                .add("hello", -1, "6.0.0", ENTRY_FLAGS)
                 .inTransactions(false)
-                .since("6.0.0")
                 .doc(
                         "Selects the protocol version and describes the server.",
                         "[protover [AUTH username password] [SETNAME clientname]]")
                 .does(this::hello);
-        connection(table, "auth", -2, ENTRY_FLAGS)
+        connection
+                .add("auth", -2, "1.0.0", ENTRY_FLAGS)
                 .complexity("O(N) where N is the number of passwords defined for the user")
                 .doc("Authenticates the connection.", "[username] password")
                 .does(this::auth);
-        connection(table, "select", 2, "loading stale fast")
+        connection
+                .add("select", 2, "1.0.0", "loading stale fast")
                 .doc("Selects one of the databases 0 to 15.", "index")
                 .inScripts(in -> {
                     in.select(Databases.index(in, 1));
                     return Replies.OK;
                 })
                 .does(ConnectionCommands::select);
-        connection(table, "quit", -1, ENTRY_FLAGS)
+        connection
+                .add("quit", -1, "1.0.0", ENTRY_FLAGS)
                 .doc("Closes the connection after this reply.", "")
                 .does(call -> {
                     call.reply(Replies.OK);
                     call.client().closeAfterReplies();
                 });
-        connection(table, "reset", 1, ENTRY_FLAGS)
-                .since("6.2.0")
+        connection
+                .add("reset", 1, "6.2.0", ENTRY_FLAGS)
                 .doc("Restores the state of a new connection.", "")
                 .does(call -> {
                     call.client().reset();
                     call.reply(Reply.simple("RESET"));
                 });
-        clusterMode(table, "readonly", 1, "loading stale fast")
+        clusterMode(connection, "readonly", 1, "loading stale fast")
                 .doc("Has no effect: reads are linearizable on every node anyway.", "")
                 .does(inCluster(call -> {
                     // Reads are linearizable on every node, so READONLY only changes a flag in CLIENT LIST.
                     call.client().flag('r', true);
                     call.reply(Replies.OK);
                 }));
-        clusterMode(table, "readwrite", 1, "loading stale fast")
+        clusterMode(connection, "readwrite", 1, "loading stale fast")
                 .doc("Reverts READONLY.", "")
                 .does(inCluster(call -> {
                     call.client().flag('r', false);
                     call.reply(Replies.OK);
                 }));
-        clusterMode(table, "asking", 1, "fast")
+        clusterMode(connection, "asking", 1, "fast")
                 .doc("Has no effect: clients are never redirected.", "")
                 .does(inCluster(call -> call.reply(Replies.OK)));
     }
@@ -99,12 +106,8 @@ public final class ConnectionCommands {
         return server.mode() == ServerMode.STANDALONE ? ServerMode.NO_CLUSTER : handler;
     }
 
-    private static CommandSpec connection(CommandTable table, String name, int arity, String flags) {
-        return table.add(name, arity).flags(flags).categories("connection").group("connection");
-    }
-
-    private static CommandSpec clusterMode(CommandTable table, String name, int arity, String flags) {
-        return connection(table, name, arity, flags).group("cluster").since("3.0.0");
+    private static CommandSpec clusterMode(Family connection, String name, int arity, String flags) {
+        return connection.add(name, arity, "3.0.0", flags).group("cluster");
     }
 
     private static Reply ping(Arguments call) {

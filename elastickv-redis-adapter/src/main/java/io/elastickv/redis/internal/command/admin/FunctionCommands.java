@@ -22,29 +22,26 @@ public final class FunctionCommands {
         table.refuse(NONE, "fcall", "fcall_ro", "function|load", "function|restore", "function|dump");
         CommandSpec function = table.container(
                 "function", "scripting", "7.0.0", "Manages functions, which this server does not support.");
-        sub(
-                        function,
-                        "list",
-                        -2,
-                        "noscript",
-                        "7.0.0",
-                        "Always returns an empty list.",
-                        "[LIBRARYNAME library-name-pattern] [WITHCODE]")
+        function.sub("list", -2, "7.0.0", "noscript", "Always returns an empty list.")
+                .syntax("[LIBRARYNAME library-name-pattern] [WITHCODE]")
                 .tips("nondeterministic_output_order")
                 .does(FunctionCommands::list);
-        sub(function, "stats", 2, "noscript allow_busy", "7.0.0", "Reports that there are no functions.", "")
+        function.sub("stats", 2, "7.0.0", "noscript allow_busy", "Reports that there are no functions.")
                 .tips("nondeterministic_output request_policy:all_shards response_policy:special")
                 .does(call -> call.reply(Reply.map("running_script", Replies.NULL, "engines", NO_FUNCTIONS)));
-        sub(function, "flush", -2, "write noscript", "7.0.0", "Has no effect: there are no functions.", "[ASYNC|SYNC]")
+        function.sub("flush", -2, "7.0.0", "write noscript", "Has no effect: there are no functions.")
+                .syntax("[ASYNC|SYNC]")
                 .tips("request_policy:all_shards response_policy:all_succeeded")
                 .does(FunctionCommands::flush);
-        sub(function, "delete", 3, "write noscript", "7.0.0", "Fails: there are no libraries.", "library-name")
+        function.sub("delete", 3, "7.0.0", "write noscript", "Fails: there are no libraries.")
+                .syntax("library-name")
                 .tips("request_policy:all_shards response_policy:all_succeeded")
                 .does(call -> call.reply(Reply.error("ERR Library not found")));
-        sub(function, "kill", 2, "noscript allow_busy", "7.0.0", "Fails: no function is running.", "")
+        function.sub("kill", 2, "7.0.0", "noscript allow_busy", "Fails: no function is running.")
                 .tips("request_policy:all_shards response_policy:one_succeeded")
                 .does(FunctionCommands::kill);
-        function.help("7.0.0", FUNCTION_HELP).categories("scripting");
+        function.help("7.0.0", FUNCTION_HELP);
+        function.subcommands().forEach(sub -> sub.categories(sub.writes() ? "write scripting" : "scripting"));
     }
 
     private static final Reply NO_FUNCTIONS = Reply.map("LUA", Reply.map("libraries_count", 0, "functions_count", 0));
@@ -60,16 +57,6 @@ public final class FunctionCommands {
             "    Always returns an empty list.",
             "STATS",
             "    Return the number of functions: 0.");
-
-    private static CommandSpec sub(
-            CommandSpec container, String name, int arity, String flags, String since, String summary, String syntax) {
-        return container
-                .sub(name, arity)
-                .flags(flags)
-                .categories(flags.startsWith("write") ? "write scripting" : "scripting")
-                .since(since)
-                .doc(summary, syntax);
-    }
 
     private static void flush(Call call) {
         if (call.size() > 3) {

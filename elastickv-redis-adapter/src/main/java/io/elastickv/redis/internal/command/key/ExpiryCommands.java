@@ -7,6 +7,7 @@ import io.elastickv.api.KeyInfo;
 import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.syntax.Arguments;
 import io.elastickv.redis.internal.command.syntax.CommandException;
@@ -37,77 +38,40 @@ public final class ExpiryCommands {
     }
 
     public void define(CommandTable table) {
-        expire(table, "expire", true, false, "1.0.0", "Sets a key's time to live in seconds.", "seconds");
-        expire(table, "pexpire", false, false, "2.6.0", "Sets a key's time to live in milliseconds.", "milliseconds");
-        expire(
-                table,
-                "expireat",
-                true,
-                true,
-                "1.2.0",
-                "Sets a key's expiry as a Unix time in seconds.",
-                "unix-time-seconds");
-        expire(
-                table,
-                "pexpireat",
-                false,
-                true,
-                "2.6.0",
-                "Sets a key's expiry as a Unix time in milliseconds.",
-                "unix-time-milliseconds");
-        read(table, "ttl", "1.0.0", "Returns a key's time to live in seconds.", info -> seconds(timeToLive(info)))
+        Family keys = Family.keys(table);
+        expire(keys, "expire", "1.0.0", true, false);
+        expire(keys, "pexpire", "2.6.0", false, false);
+        expire(keys, "expireat", "1.2.0", true, true);
+        expire(keys, "pexpireat", "2.6.0", false, true);
+        read(keys, "ttl", "1.0.0", info -> seconds(timeToLive(info)))
+                .doc("Returns a key's time to live in seconds.", "key")
                 .tips("nondeterministic_output");
-        read(table, "pttl", "2.6.0", "Returns a key's time to live in milliseconds.", ExpiryCommands::timeToLive)
+        read(keys, "pttl", "2.6.0", ExpiryCommands::timeToLive)
+                .doc("Returns a key's time to live in milliseconds.", "key")
                 .tips("nondeterministic_output");
-        read(
-                table,
-                "expiretime",
-                "7.0.0",
-                "Returns a key's expiry as a Unix time in seconds.",
-                info -> seconds(expiresAt(info)));
-        read(
-                table,
-                "pexpiretime",
-                "7.0.0",
-                "Returns a key's expiry as a Unix time in milliseconds.",
-                ExpiryCommands::expiresAt);
-        table.add("persist", 2)
-                .flags("write fast")
-                .categories("keyspace write")
-                .key(1, 0, 1, "RW update")
-                .since("2.2.0")
+        read(keys, "expiretime", "7.0.0", info -> seconds(expiresAt(info)))
+                .doc("Returns a key's expiry as a Unix time in seconds.", "key");
+        read(keys, "pexpiretime", "7.0.0", ExpiryCommands::expiresAt)
+                .doc("Returns a key's expiry as a Unix time in milliseconds.", "key");
+        keys.add("persist", 2, "2.2.0", "write fast", "RW update")
                 .doc("Removes a key's expiry.", "key")
                 .runs(in -> Reply.integer(persist(in, in.key(1))))
                 .shortcut(call -> call.reply(call.store().removeExpiry(call.key(1)), done -> Reply.integer(done)));
     }
 
-    private void expire(
-            CommandTable table,
-            String name,
-            boolean seconds,
-            boolean absolute,
-            String since,
-            String summary,
-            String argument) {
-        table.add(name, -3)
-                .flags("write fast")
-                .categories("keyspace write")
-                .key(1, 0, 1, "RW update")
-                .since(since)
+    private void expire(Family keys, String name, String since, boolean seconds, boolean absolute) {
+        String unit = seconds ? "seconds" : "milliseconds";
+        String summary = "Sets a key's " + (absolute ? "expiry as a Unix time" : "time to live") + " in " + unit + ".";
+        String argument = absolute ? "unix-time-" + unit : unit;
+        keys.add(name, -3, since, "write fast", "RW update")
                 .doc(summary, "key " + argument + " [NX|XX|GT|LT]")
                 .runs(in -> expire(in, conditions(in), expiry(in.integer(2), name, seconds, absolute)))
                 .shortcut(call ->
                         expireDirectly(call, conditions(call), expiry(call.integer(2), name, seconds, absolute)));
     }
 
-    private CommandSpec read(
-            CommandTable table, String name, String since, String summary, ToLongFunction<KeyInfo> time) {
-        return table.add(name, 2)
-                .flags("readonly fast")
-                .categories("keyspace read")
-                .key(1, 0, 1, "RO access")
-                .since(since)
-                .doc(summary, "key")
+    private CommandSpec read(Family keys, String name, String since, ToLongFunction<KeyInfo> time) {
+        return keys.add(name, 2, since, "readonly fast", "RO access")
                 .runs(in -> reply(describe(in, in.key(1)), time))
                 .shortcut(call -> call.reply(call.store().metadata(call.key(1)), found -> reply(found, time)));
     }

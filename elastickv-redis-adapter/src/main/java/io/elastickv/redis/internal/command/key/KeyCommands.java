@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.collection.ValueType;
 import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.syntax.Arguments;
 import io.elastickv.redis.internal.command.syntax.Ascii;
@@ -28,69 +29,51 @@ public final class KeyCommands {
     private static final long MAX_ATOMIC_KEY_BYTES = 1 << 20;
 
     public void define(CommandTable table) {
-        several(table, "del", "write", "keyspace write", "RM delete")
+        Family keys = Family.keys(table);
+        several(keys, "del", "write", "RM delete")
                 .doc("Deletes keys and returns the number of deleted keys.", "key [key ...]")
                 .runs(KeyCommands::delete)
                 .shortcut(this::deleteDirectly);
-        several(table, "unlink", "write fast", "keyspace write", "RM delete")
+        several(keys, "unlink", "write fast", "RM delete")
                 .since("4.0.0")
                 .doc("Deletes keys; the same as DEL.", "key [key ...]")
                 .runs(KeyCommands::delete)
                 .shortcut(this::deleteDirectly);
-        several(table, "exists", "readonly fast", "keyspace read", "RO")
+        several(keys, "exists", "readonly fast", "RO")
                 .doc("Returns how many of the keys exist.", "key [key ...]")
                 .runs(KeyCommands::count)
                 .shortcut(this::countExisting);
-        several(table, "touch", "readonly fast", "keyspace read", "RO")
+        several(keys, "touch", "readonly fast", "RO")
                 .since("3.2.1")
                 .doc("Returns how many of the keys exist.", "key [key ...]")
                 .runs(KeyCommands::count)
                 .shortcut(this::countExisting);
-        table.add("type", 2)
-                .flags("readonly fast")
-                .categories("keyspace read")
-                .key(1, 0, 1, "RO")
+        keys.add("type", 2, "1.0.0", "readonly fast", "RO")
                 .doc("Returns the type of a key's value.", "key")
                 .runs(in -> Reply.simple(typeName(in.keyspace().type(in.key(1)))));
-        table.add("rename", 3)
-                .flags("write")
-                .categories("keyspace write")
-                .key(1, 0, 1, "RW access delete")
+        keys.add("rename", 3, "1.0.0", "write", "RW access delete")
                 .key(2, 0, 1, "OW update")
                 .doc("Renames a key.", "key newkey")
                 .runs(in -> rename(in, true));
-        table.add("renamenx", 3)
-                .flags("write fast")
-                .categories("keyspace write")
-                .key(1, 0, 1, "RW access delete")
+        keys.add("renamenx", 3, "1.0.0", "write fast", "RW access delete")
                 .key(2, 0, 1, "OW insert")
                 .doc("Renames a key, unless the new key exists.", "key newkey")
                 .runs(in -> rename(in, false));
-        table.add("copy", -3)
-                .flags("write denyoom")
-                .categories("keyspace write")
-                .key(1, 0, 1, "RO access")
+        keys.add("copy", -3, "6.2.0", "write denyoom", "RO access")
                 .key(2, 0, 1, "OW update")
-                .since("6.2.0")
                 .doc(
                         "Copies a key's value and expiry to another key.",
                         "source destination [DB destination-db] [REPLACE]")
                 .alsoUses(KeyCommands::copyTargets)
                 .runs(KeyCommands::copy);
-        table.add("move", 3)
-                .flags("write fast")
-                .categories("keyspace write")
-                .key(1, 0, 1, "RW access update")
+        keys.add("move", 3, "1.0.0", "write fast", "RW access update")
                 .doc("Moves a key to another database, unless the key exists there.", "key db")
                 .alsoUses(arguments -> keyInDatabase(arguments, 1, 2))
                 .runs(KeyCommands::move);
     }
 
-    private static CommandSpec several(
-            CommandTable table, String name, String flags, String categories, String keyFlags) {
-        return table.add(name, -2)
-                .flags(flags)
-                .categories(categories)
+    private static CommandSpec several(Family keys, String name, String flags, String keyFlags) {
+        return keys.add(name, -2, "1.0.0", flags)
                 .key(1, -1, 1, keyFlags)
                 .tips("request_policy:multi_shard response_policy:agg_sum")
                 .complexity("O(N) where N is the number of keys.");

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.CommandRunner;
 import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.syntax.Arguments;
 import io.elastickv.redis.internal.command.syntax.Ascii;
 import io.elastickv.redis.internal.command.syntax.CommandException;
@@ -64,18 +65,15 @@ public final class ScanCommands {
     }
 
     public void define(CommandTable table, ScriptScans scripts) {
-        table.add("scan", -2)
-                .flags("readonly")
-                .categories("keyspace read")
+        Family keys = Family.keys(table);
+        keys.add("scan", -2, "2.8.0", "readonly")
                 .tips("nondeterministic_output request_policy:special")
-                .since("2.8.0")
                 .complexity("O(1) for every call. O(N) for a complete iteration, N being the number of keys.")
                 .doc("Returns a page of keys and the next cursor.", "cursor [MATCH pattern] [COUNT count] [TYPE type]")
                 .alone()
                 .inScripts(scripts::scan)
                 .does(this::scan);
-        table.add("keys", 2)
-                .flags("readonly")
+        keys.add("keys", 2, "1.0.0", "readonly")
                 .categories("keyspace read dangerous")
                 .tips("request_policy:all_shards nondeterministic_output_order")
                 .complexity("O(N) with N being the number of keys in the database.")
@@ -83,9 +81,7 @@ public final class ScanCommands {
                 .alone()
                 .inScripts(scripts::keys)
                 .does(call -> call.reply(KeyListing.keys(call, pattern(call.raw(1), false))));
-        table.add("randomkey", 1)
-                .flags("readonly")
-                .categories("keyspace read")
+        keys.add("randomkey", 1, "1.0.0", "readonly")
                 .tips("request_policy:all_shards nondeterministic_output")
                 .doc("Returns a random key.", "")
                 .alone()
@@ -94,22 +90,19 @@ public final class ScanCommands {
                                 ? call.store().randomKey()
                                 : internals(call).randomKey(space(call)),
                         found -> found.isPresent() ? Reply.bulk(Databases.nameOf(found.get())) : Replies.NULL));
-        table.add("dbsize", 1)
-                .flags("readonly fast")
-                .categories("keyspace read")
+        keys.add("dbsize", 1, "1.0.0", "readonly fast")
                 .tips("request_policy:all_shards response_policy:agg_sum")
                 .group("server")
                 .doc("Counts the keys of the database.", "")
                 .alone()
                 .inScripts(scripts::size)
                 .does(call -> call.reply(ListedKeys.of(call.client().server()).size(call.database()), Reply::integer));
-        flush(table, "flushall", "Deletes the keys of all databases.", true);
-        flush(table, "flushdb", "Deletes the keys of the selected database.", false);
+        flush(keys, "flushall", "Deletes the keys of all databases.", true);
+        flush(keys, "flushdb", "Deletes the keys of the selected database.", false);
     }
 
-    private void flush(CommandTable table, String name, String summary, boolean all) {
-        table.add(name, -1)
-                .flags("write")
+    private void flush(Family keys, String name, String summary, boolean all) {
+        keys.add(name, -1, "1.0.0", "write")
                 .categories("keyspace write dangerous")
                 .tips("request_policy:all_shards response_policy:all_succeeded")
                 .group("server")

@@ -8,6 +8,7 @@ import io.elastickv.redis.internal.command.CommandRunner;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.DataCommand;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.Strings;
 import io.elastickv.redis.internal.command.UpgradeErrors;
@@ -34,11 +35,12 @@ public final class HyperLogLogCommands {
     }
 
     public void define(CommandTable table) {
-        command(table, "pfadd", "write denyoom fast", "write", HyperLogLogCommands::add)
+        Family family = Family.collections(table, CommandRunner.HYPERLOGLOG_GROUP);
+        command(family, "pfadd", "write denyoom fast", HyperLogLogCommands::add)
                 .key(1, 0, 1, "RW insert")
                 .complexity("O(1) for each element.")
                 .doc("Adds elements to a HyperLogLog.", "key [element [element ...]]");
-        command(table, "pfcount", "readonly may_replicate", "read", HyperLogLogCommands::count)
+        command(family, "pfcount", "readonly may_replicate", HyperLogLogCommands::count)
                 .key(
                         1,
                         -1,
@@ -47,7 +49,7 @@ public final class HyperLogLogCommands {
                         "RW because it may change the internal representation of the key, and propagate to replicas")
                 .complexity("O(N) where N is the number of keys.")
                 .doc("Estimates the number of distinct elements in the union of HyperLogLogs.", "key [key ...]");
-        command(table, "pfmerge", "write denyoom", "write", HyperLogLogCommands::merge)
+        command(family, "pfmerge", "write denyoom", HyperLogLogCommands::merge)
                 .key(1, 0, 1, "RW access insert")
                 .key(2, -1, 1, "RO access")
                 .complexity("O(N) where N is the number of keys.")
@@ -56,12 +58,8 @@ public final class HyperLogLogCommands {
                         "destkey [sourcekey [sourcekey ...]]");
     }
 
-    private CommandSpec command(CommandTable table, String name, String flags, String category, DataCommand code) {
-        return table.add(name, -2)
-                .flags(flags)
-                .categories(category + " " + CommandRunner.HYPERLOGLOG_GROUP)
-                .group(CommandRunner.HYPERLOGLOG_GROUP)
-                .since("2.8.9")
+    private CommandSpec command(Family family, String name, String flags, DataCommand code) {
+        return family.add(name, -2, "2.8.9", flags)
                 // A refusal must not affect the other commands of a pipeline.
                 .combinesIf(call -> supported.getAsBoolean())
                 .runs(in -> {

@@ -5,6 +5,7 @@ import io.elastickv.api.Limits;
 import io.elastickv.embedded.internal.collection.ValueType;
 import io.elastickv.embedded.internal.shared.CallMemory;
 import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.Strings;
 import io.elastickv.redis.internal.command.syntax.CommandException;
@@ -40,9 +41,9 @@ public final class LcsCommand {
     }
 
     public static void define(CommandTable table) {
-        StringCommands.string(table, "lcs", -3, "readonly", "read string", "")
+        Family strings = Family.strings(table);
+        strings.add("lcs", -3, "7.0.0", "readonly")
                 .key(1, 1, 1, "RO access")
-                .since("7.0.0")
                 .complexity("O(N*M) where N and M are the lengths of the two strings.")
                 .doc(
                         "Finds the longest common subsequence of two strings.",

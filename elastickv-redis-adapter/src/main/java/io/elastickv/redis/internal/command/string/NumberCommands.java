@@ -9,6 +9,7 @@ import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.ErrorReplies;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Futures;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.Strings;
@@ -23,30 +24,31 @@ import java.util.function.ToLongFunction;
 public final class NumberCommands {
 
     public void define(CommandTable table) {
-        integer(table, "incr", 2, arguments -> 1)
+        Family strings = Family.strings(table);
+        integer(strings, "incr", 2, arguments -> 1)
                 .doc("Adds one to an integer; a missing key counts as 0.", "key")
                 .mergesAll(call -> true, calls -> addAll(calls, 1));
-        integer(table, "decr", 2, arguments -> -1)
+        integer(strings, "decr", 2, arguments -> -1)
                 .doc("Subtracts one from an integer; a missing key counts as 0.", "key")
                 .mergesAll(call -> true, calls -> addAll(calls, -1));
-        integer(table, "incrby", 3, arguments -> arguments.integer(2))
+        integer(strings, "incrby", 3, arguments -> arguments.integer(2))
                 .doc("Adds to an integer; a missing key counts as 0.", "key increment");
-        integer(table, "decrby", 3, NumberCommands::negated)
+        integer(strings, "decrby", 3, NumberCommands::negated)
                 .doc("Subtracts from an integer; a missing key counts as 0.", "key decrement");
-        number(table, "incrbyfloat", 3)
+        number(strings, "incrbyfloat", 3)
                 .since("2.6.0")
                 .doc("Adds to a floating point number; a missing key counts as 0.", "key increment")
                 .runs(NumberCommands::addFloat);
     }
 
-    private static CommandSpec integer(CommandTable table, String name, int arity, ToLongFunction<Arguments> delta) {
-        return number(table, name, arity)
+    private static CommandSpec integer(Family strings, String name, int arity, ToLongFunction<Arguments> delta) {
+        return number(strings, name, arity)
                 .runs(in -> add(in, delta.applyAsLong(in)))
                 .shortcut(call -> addAll(List.of(call), delta.applyAsLong(call)));
     }
 
-    private static CommandSpec number(CommandTable table, String name, int arity) {
-        return StringCommands.string(table, name, arity, "write denyoom fast", "write string", "RW access update");
+    private static CommandSpec number(Family strings, String name, int arity) {
+        return strings.add(name, arity, "1.0.0", "write denyoom fast", "RW access update");
     }
 
     private static long negated(Arguments arguments) {

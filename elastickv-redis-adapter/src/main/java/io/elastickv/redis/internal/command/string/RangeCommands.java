@@ -3,6 +3,7 @@ package io.elastickv.redis.internal.command.string;
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.collection.StringValue;
 import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.Strings;
 import io.elastickv.redis.internal.command.syntax.CommandException;
@@ -14,25 +15,22 @@ public final class RangeCommands {
     private static final byte[] NOTHING = new byte[0];
 
     public void define(CommandTable table) {
-        StringCommands.string(table, "append", 3, "write denyoom fast", "write string", "RW insert")
-                .since("2.0.0")
+        Family strings = Family.strings(table);
+        strings.add("append", 3, "2.0.0", "write denyoom fast", "RW insert")
                 .doc("Adds a string at the end of a value; a missing key counts as empty.", "key value")
                 .runs(RangeCommands::append);
-        StringCommands.string(table, "strlen", 2, "readonly fast", "read string", "RO")
-                .since("2.2.0")
+        strings.add("strlen", 2, "2.2.0", "readonly fast", "RO")
                 .doc("Returns the length of a value in bytes.", "key")
                 .runs(in -> Reply.integer(Strings.length(in, in.key(1))));
-        StringCommands.string(table, "setrange", 4, "write denyoom", "write string", "RW update")
-                .since("2.2.0")
+        strings.add("setrange", 4, "2.2.0", "write denyoom", "RW update")
                 .complexity("O(N) where N is the length of the value.")
                 .doc("Writes into a value at an offset; a gap is filled with zeros.", "key offset value")
                 .runs(RangeCommands::setRange);
-        StringCommands.string(table, "getrange", 4, "readonly", "read string", "RO access")
-                .since("2.4.0")
+        strings.add("getrange", 4, "2.4.0", "readonly", "RO access")
                 .complexity("O(N) where N is the length of the value.")
                 .doc("Returns a part of a value.", "key start end")
                 .runs(RangeCommands::getRange);
-        StringCommands.string(table, "substr", 4, "readonly", "read string", "RO access")
+        strings.add("substr", 4, "1.0.0", "readonly", "RO access")
                 .complexity("O(N) where N is the length of the value.")
                 .doc("The old name of GETRANGE.", "key start end")
                 .runs(RangeCommands::getRange);

@@ -15,10 +15,10 @@ import io.elastickv.embedded.internal.collection.Head;
 import io.elastickv.embedded.internal.collection.HeapLimits;
 import io.elastickv.embedded.internal.collection.ValueType;
 import io.elastickv.redis.internal.command.Call;
-import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.DerivedCall;
 import io.elastickv.redis.internal.command.EvictableKeys;
+import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Futures;
 import io.elastickv.redis.internal.command.Handler;
 import io.elastickv.redis.internal.command.Invocation;
@@ -58,12 +58,13 @@ public final class StringCommands {
     }
 
     public void define(CommandTable table) {
-        string(table, "get", 2, "readonly fast", "read string", "RO access")
+        Family strings = Family.strings(table);
+        strings.add("get", 2, "1.0.0", "readonly fast", "RO access")
                 .doc("Reads a key.", "key")
                 .runs(in -> Reply.bulkOrNull(Strings.get(in, in.key(1))))
                 .shortcut(StringCommands::getDirectly)
                 .mergesAll(call -> true, calls -> replyToAll(calls, calls.get(0), StringCommands::getDirectly));
-        string(table, "set", -3, "write denyoom", "write string", "")
+        strings.add("set", -3, "1.0.0", "write denyoom")
                 .key(1, 0, 1, "RW access update variable_flags", "RW and ACCESS due to the optional `GET` argument")
                 .doc(
                         "Writes a key, optionally with a condition and an expiry.",
@@ -74,45 +75,40 @@ public final class StringCommands {
                 .mergesAll(
                         call -> call.size() == 3 && call.raw(2).length <= Limits.MAX_VALUE_BYTES,
                         calls -> replyToAll(calls, calls.get(calls.size() - 1), this::setDirectly));
-        string(table, "getdel", 2, "write fast", "write string", "RW access delete")
-                .since("6.2.0")
+        strings.add("getdel", 2, "6.2.0", "write fast", "RW access delete")
                 .doc("Deletes a key and returns its previous value.", "key")
                 .runs(StringCommands::getDel);
-        string(table, "getex", -2, "write fast", "write string", "")
+        strings.add("getex", -2, "6.2.0", "write fast")
                 .key(1, 0, 1, "RW access update", "RW and UPDATE because it changes the TTL")
-                .since("6.2.0")
                 .doc(
                         "Reads a key and changes when it expires.",
                         "key [EX seconds|PX milliseconds|EXAT unix-time-seconds|PXAT unix-time-milliseconds|PERSIST]")
                 .runs(this::getEx);
-        string(table, "getset", 3, "write denyoom fast", "write string", "RW access update")
+        strings.add("getset", 3, "1.0.0", "write denyoom fast", "RW access update")
                 .doc("Writes a key and returns its previous value.", "key value")
                 .runs(StringCommands::getSet);
-        string(table, "setnx", 3, "write denyoom fast", "write string", "OW insert")
+        strings.add("setnx", 3, "1.0.0", "write denyoom fast", "OW insert")
                 .doc("Writes a key if it does not exist.", "key value")
                 .runs(in -> Reply.integer(setAll(in, "setnx", true)))
                 .shortcut(call ->
                         call.reply(put(call, call.store(), 2, IF_ABSENT), result -> Reply.integer(result.applied())));
-        string(table, "setex", 4, "write denyoom", "write string", "OW update")
-                .since("2.0.0")
+        strings.add("setex", 4, "2.0.0", "write denyoom", "OW update")
                 .doc("Writes a key that expires after some seconds.", "key seconds value")
                 .runs(in -> setWithExpiry(in, true, "setex"))
                 .shortcut(call -> setWithExpiryDirectly(call, true, "setex"));
-        string(table, "psetex", 4, "write denyoom", "write string", "OW update")
-                .since("2.6.0")
+        strings.add("psetex", 4, "2.6.0", "write denyoom", "OW update")
                 .doc("Writes a key that expires after some milliseconds.", "key milliseconds value")
                 .runs(in -> setWithExpiry(in, false, "psetex"))
                 .shortcut(call -> setWithExpiryDirectly(call, false, "psetex"));
-        string(table, "mget", -2, "readonly fast", "read string", "")
+        strings.add("mget", -2, "1.0.0", "readonly fast")
                 .key(1, -1, 1, "RO access")
                 .tips("request_policy:multi_shard")
                 .complexity("O(N) where N is the number of keys to retrieve.")
                 .doc("Reads several keys, which may be in different slots.", "key [key ...]")
                 .runs(StringCommands::mGet)
                 .shortcut(StringCommands::mGetDirectly);
-        string(table, "mset", -3, "write denyoom", "write string", "")
+        strings.add("mset", -3, "1.0.1", "write denyoom")
                 .key(1, -1, 2, "OW update")
-                .since("1.0.1")
                 .tips("request_policy:multi_shard response_policy:all_succeeded")
                 .complexity("O(N) where N is the number of keys to set.")
                 .doc("Atomically writes keys.", "key value [key value ...]")
@@ -121,24 +117,12 @@ public final class StringCommands {
                     return Replies.OK;
                 })
                 .shortcut(StringCommands::mSetDirectly);
-        string(table, "msetnx", -3, "write denyoom", "write string", "")
+        strings.add("msetnx", -3, "1.0.1", "write denyoom")
                 .key(1, -1, 2, "OW insert")
-                .since("1.0.1")
                 .tips("request_policy:multi_shard response_policy:agg_min")
                 .complexity("O(N) where N is the number of keys to set.")
                 .doc("Atomically writes keys if none of them exists.", "key value [key value ...]")
                 .runs(in -> Reply.integer(setAll(in, "msetnx", true)));
-    }
-
-    /**
-     * Adds a string command. Unless {@code keyFlags} is empty, the first argument is declared as the command's only
-     * key.
-     */
-    static CommandSpec string(
-            CommandTable table, String name, int arity, String flags, String categories, String keyFlags) {
-        CommandSpec spec =
-                table.add(name, arity).flags(flags).categories(categories).group("string");
-        return keyFlags.isEmpty() ? spec : spec.key(1, 0, 1, keyFlags);
     }
 
     /** Writes an argument as the new value of the key in the first argument. */
