@@ -14,12 +14,13 @@ import io.elastickv.embedded.internal.shared.Placeholders;
 import io.elastickv.redis.internal.acl.AclRules;
 import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.acl.Users;
+import io.elastickv.redis.internal.command.ServerConfig;
 import io.elastickv.redis.internal.command.ServerMode;
+import io.elastickv.redis.internal.command.TlsSettings;
 import io.elastickv.redis.internal.memory.ReplyMemory;
 import io.elastickv.redis.internal.resp.RequestParser;
 import io.elastickv.redis.internal.script.ScriptLimits;
 import io.elastickv.redis.internal.server.RedisServer;
-import io.elastickv.redis.internal.server.TlsSettings;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,6 +28,7 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -354,10 +356,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if the limit is not positive
          */
         public Builder scriptMemoryLimit(long bytes) {
-            if (bytes < 1) {
-                throw new IllegalArgumentException("scriptMemoryLimit = " + bytes + ": must be positive");
-            }
-            scriptMemoryLimit = bytes;
+            scriptMemoryLimit = positive("scriptMemoryLimit", bytes);
             return this;
         }
 
@@ -438,10 +437,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if {@code value} is not positive
          */
         public Builder maxUnreadBytes(long value) {
-            if (value < 1) {
-                throw new IllegalArgumentException("maxUnreadBytes = " + value + ": must be positive");
-            }
-            maxUnreadBytes = value;
+            maxUnreadBytes = positive("maxUnreadBytes", value);
             return this;
         }
 
@@ -470,11 +466,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if the value contains a letter that Redis does not define
          */
         public Builder notifyKeyspaceEvents(String value) {
-            try {
-                keyspaceEvents = KeyspaceEvents.parse(Objects.requireNonNull(value, "notifyKeyspaceEvents"));
-            } catch (IllegalArgumentException e) {
-                throw new IllegalArgumentException("notifyKeyspaceEvents = " + value + ": " + e.getMessage(), e);
-            }
+            keyspaceEvents = parse("notifyKeyspaceEvents", value, KeyspaceEvents::parse);
             return this;
         }
 
@@ -490,11 +482,7 @@ public final class RedisAdapter implements AutoCloseable {
          * @throws IllegalArgumentException if the policy is unknown or not supported
          */
         public Builder maxmemoryPolicy(String value) {
-            try {
-                evictionPolicy = EvictionPolicy.parse(Objects.requireNonNull(value, "maxmemoryPolicy"));
-            } catch (IllegalArgumentException e) {
-                throw new IllegalArgumentException("maxmemoryPolicy = " + value + ": " + e.getMessage(), e);
-            }
+            evictionPolicy = parse("maxmemoryPolicy", value, EvictionPolicy::parse);
             return this;
         }
 
@@ -508,7 +496,7 @@ public final class RedisAdapter implements AutoCloseable {
          *     enabled
          */
         public RedisAdapter start() {
-            RedisServer.Config config = toConfig();
+            ServerConfig config = toConfig();
             if (evictionPolicy != null) {
                 // The policy must apply to the first client's writes, because only marked keys are evicted.
                 KeyEviction.of(node).configure(evictionPolicy);
@@ -522,7 +510,7 @@ public final class RedisAdapter implements AutoCloseable {
         }
 
         /** Checks that the settings do not contradict each other, and returns the configuration of the server. */
-        private RedisServer.Config toConfig() {
+        private ServerConfig toConfig() {
             if (requireClientCertificates && tls == null) {
                 throw new IllegalArgumentException("requireClientCertificates = true: needs tls");
             }
@@ -532,7 +520,7 @@ public final class RedisAdapter implements AutoCloseable {
                                 + " of them. To keep both a password and rules, put the password into the user's"
                                 + " rules");
             }
-            return new RedisServer.Config(
+            return new ServerConfig(
                     host,
                     port,
                     mode,
@@ -542,7 +530,8 @@ public final class RedisAdapter implements AutoCloseable {
                     new Users(password == null ? null : UnsafeBytes.array(password), users.values(), aclFile),
                     tls == null ? null : new TlsSettings(tls, requireClientCertificates, tlsHandshakeTimeout),
                     timeout,
-                    scriptLimits(),
+                    scriptTime(),
+                    scriptMemoryLimit,
                     maxClients != null ? maxClients : defaultMaxClients(),
                     threads,
                     maxPipeline,
@@ -560,13 +549,21 @@ public final class RedisAdapter implements AutoCloseable {
             return (int) Math.min(MAX_CLIENTS, Runtime.getRuntime().maxMemory() / 4 / each);
         }
 
-        private ScriptLimits scriptLimits() {
+        private Duration scriptTime() {
             Duration time = scriptTimeLimit != null ? scriptTimeLimit : ScriptLimits.defaultTime(timeout);
             if (time.compareTo(timeout) >= 0) {
                 throw new IllegalArgumentException(
                         "scriptTimeLimit = " + time + ": must be less than timeout = " + timeout);
             }
-            return new ScriptLimits(time, scriptMemoryLimit);
+            return time;
+        }
+
+        private static <T> T parse(String name, String value, Function<String, T> parser) {
+            try {
+                return parser.apply(Objects.requireNonNull(value, name));
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException(name + " = " + value + ": " + e.getMessage(), e);
+            }
         }
 
         private static Duration atLeastAMillisecond(String name, Duration value) {
@@ -576,8 +573,8 @@ public final class RedisAdapter implements AutoCloseable {
             return value;
         }
 
-        private static int positive(String name, int value) {
-            if (value < 1) {
+        private static <N extends Number> N positive(String name, N value) {
+            if (value.longValue() < 1) {
                 throw new IllegalArgumentException(name + " = " + value + ": must be positive");
             }
             return value;

@@ -9,9 +9,9 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.redis.fake.FakeCluster;
 import io.elastickv.redis.internal.acl.Users;
+import io.elastickv.redis.internal.command.ServerConfig;
 import io.elastickv.redis.internal.command.ServerMode;
 import io.elastickv.redis.internal.resp.RequestParser;
-import io.elastickv.redis.internal.script.ScriptLimits;
 import io.elastickv.redis.internal.server.RedisServer;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.io.IOException;
@@ -324,12 +324,12 @@ class RedisAdapterTest {
         assertThat(most - before).isLessThan(30_000_000);
     }
 
-    private static RedisServer.Config disconnectingAfter(Duration unread) {
+    private static ServerConfig disconnectingAfter(Duration unread) {
         return limitedTo(1 << 20, Long.MAX_VALUE, unread);
     }
 
-    private static RedisServer.Config limitedTo(long clientBytes, long totalBytes, Duration unread) {
-        return new RedisServer.Config(
+    private static ServerConfig limitedTo(long clientBytes, long totalBytes, Duration unread) {
+        return new ServerConfig(
                 "127.0.0.1",
                 0,
                 ServerMode.HYBRID,
@@ -339,7 +339,8 @@ class RedisAdapterTest {
                 new Users(null, List.of(), null),
                 null,
                 Duration.ofSeconds(5),
-                new ScriptLimits(Duration.ofSeconds(1), 1 << 20),
+                Duration.ofSeconds(1),
+                1 << 20,
                 10,
                 1,
                 512,

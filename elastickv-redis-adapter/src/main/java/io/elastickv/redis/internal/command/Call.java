@@ -42,6 +42,11 @@ public abstract class Call extends Arguments {
         return runner().store();
     }
 
+    /** Returns the checks and waits for the cluster's version. */
+    public final UpgradeErrors versions() {
+        return runner().versions();
+    }
+
     /** Runs the {@link DataCommand} of this call at the leader, and completes the call with the command's reply. */
     public final void runAtLeader() {
         reply(attempt(arguments(), null));

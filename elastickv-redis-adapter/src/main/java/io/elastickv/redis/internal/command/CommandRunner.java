@@ -98,7 +98,7 @@ public final class CommandRunner {
         this.fallback = new FallbackTransactions(server, store);
         this.internals = NodeInternals.find(server.node()).orElse(null);
         this.versions = new UpgradeErrors(server, internals);
-        this.clock = server.clock();
+        this.clock = server.config().clock();
         this.limiter = new TransactionLimiter(server.timeout());
         this.pagedReads = new TransactionLimiter(server.timeout());
         this.sharedWrites = new SharedWrites(this::submitWrites, timers, server.timeout());
@@ -130,34 +130,14 @@ public final class CommandRunner {
         return versions.supportsCollections();
     }
 
-    /** See {@link UpgradeErrors#require}. */
-    public NodeInternals require(String feature) {
-        return versions.require(feature);
-    }
-
-    /** Returns the error for a feature that needs cluster version 3. */
-    public static CommandException unsupported(String feature) {
-        return UpgradeErrors.needsVersion(ClusterFeature.COLLECTIONS, feature);
-    }
-
-    /** See {@link UpgradeErrors#whenVersionKnown}. */
-    public CompletableFuture<?> whenVersionKnown() {
-        return versions.whenVersionKnown();
-    }
-
-    /** See {@link UpgradeErrors#whenActiveVersionKnown}. */
-    public CompletableFuture<Boolean> whenActiveVersionKnown() {
-        return versions.whenActiveVersionKnown();
-    }
-
-    /** See {@link UpgradeErrors#handleWhenVersionLearned}. */
-    public void handleWhenVersionLearned(Call call, Handler handler) {
-        versions.handleWhenVersionLearned(call, handler);
+    /** Returns the checks and waits for the cluster's version. */
+    public UpgradeErrors versions() {
+        return versions;
     }
 
     /** Returns the node's internal operations, which themselves wait for the cluster version that they need. */
     public NodeInternals internals() {
-        return internals != null ? internals : require(Databases.FEATURE);
+        return internals != null ? internals : versions.require(Databases.FEATURE);
     }
 
     /** Runs one command for a call. See {@link Call#attempt}. */
@@ -290,8 +270,8 @@ public final class CommandRunner {
     }
 
     private CompletableFuture<Reply> submitIfSupported(String feature, LeaderRequest request, List<Bytes> keys) {
-        return whenVersionKnown().thenCompose(known -> {
-            require(feature);
+        return versions.whenVersionKnown().thenCompose(known -> {
+            versions.require(feature);
             return submit(request, keys);
         });
     }

@@ -2,11 +2,9 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.MemoryInfo;
-import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.resp.Reply;
 import io.elastickv.redis.internal.topology.Topology;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -15,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The adapter's settings and services that command handlers use. Thread-safe. */
 public interface Server {
+    /** Returns the adapter's settings. */
+    ServerConfig config();
 
     /**
      * Returns the name of the node attribute in which each node publishes the address of its Redis adapter. TLS
@@ -23,14 +23,11 @@ public interface Server {
      * is never advertised to cluster clients.
      */
     default String addressAttribute() {
-        if (mode() == ServerMode.STANDALONE) {
+        if (config().mode() == ServerMode.STANDALONE) {
             return "redis.standalone-address";
         }
         return tls() ? "redis.tls-address" : "redis.address";
     }
-
-    /** Returns how the adapter presents itself to clients. */
-    ServerMode mode();
 
     /** Returns the cluster's current state as Redis Cluster clients see it. */
     default Topology topology() {
@@ -47,10 +44,9 @@ public interface Server {
     }
 
     /** Returns whether the port uses TLS. */
-    boolean tls();
-
-    /** Returns whether clients must present a certificate. */
-    boolean clientCertificates();
+    default boolean tls() {
+        return config().tls() != null;
+    }
 
     /** Returns the node that the adapter serves. */
     ElastickvNode node();
@@ -59,10 +55,9 @@ public interface Server {
     CommandRunner runner();
 
     /** Returns the command timeout, which limits each store operation and each transaction. */
-    Duration timeout();
-
-    /** Returns the wall clock. */
-    InstantSource clock();
+    default Duration timeout() {
+        return config().timeout();
+    }
 
     /** Returns the host that the adapter advertises to clients and other nodes. */
     String advertisedHost();
@@ -73,35 +68,17 @@ public interface Server {
     /** Returns the port that the adapter advertises to clients and other nodes. */
     int advertisedPort();
 
-    /** Returns the default user's password as it was passed to the builder, or null if none was set. */
-    byte @Nullable [] password();
-
-    /** Returns the users that may connect. */
-    Users users();
-
     /** Logs a failed authentication. {@code detail} must not contain any text that could be a password. */
     void authenticationFailed(ClientState client, String detail);
 
     /** Runs blocking work on a thread outside the event loops. */
     <T> CompletableFuture<T> offLoop(Supplier<T> work);
 
-    /** Returns the maximum number of connected clients. */
-    int maxClients();
-
-    /** Returns the maximum number of bytes buffered for a client that does not read its replies. */
-    long maxUnreadBytes();
-
     /**
      * Returns a future that completes when a large reply should be built. The future is delayed briefly, and by at most
      * {@code maxWait}, if unread replies occupy the memory that the new reply needs.
      */
     CompletableFuture<?> whenRoomForReply(long bytes, Duration maxWait);
-
-    /** Returns how long a client that exceeds {@link #maxUnreadBytes()} may read nothing before it is disconnected. */
-    Duration readTimeout();
-
-    /** Returns the maximum length, in bytes, of a string that a client may send. */
-    int maxStringBytes();
 
     /** Returns the currently connected clients, oldest first. */
     Collection<ClientState> clients();
@@ -128,10 +105,4 @@ public interface Server {
 
     /** Returns the counters that {@code INFO} reports. */
     Statistics statistics();
-
-    /** Returns how long a script may run. */
-    Duration scriptTime();
-
-    /** Returns how much memory a script may use. */
-    long scriptMemoryBytes();
 }

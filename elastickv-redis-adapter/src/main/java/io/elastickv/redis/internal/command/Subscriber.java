@@ -46,19 +46,6 @@ public final class Subscriber {
     private static final Set<String> ALLOWED_WHILE_SUBSCRIBED =
             Set.of("subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe ping quit reset".split(" "));
 
-    /** The state that a subscriber reads from its client. */
-    public interface Client {
-        /** Returns whether the client selected protocol version 3 (RESP3). */
-        boolean resp3();
-
-        /** Returns the client's user with its current rules, or null if the client has not authenticated. */
-        @Nullable
-        User user();
-
-        /** Returns the client's address as {@code host:port}. */
-        String remoteAddress();
-    }
-
     /** The operations that a subscriber needs from its connection. */
     public interface Connection {
         /** Schedules a task on the connection's event loop. May be called from any thread. */
@@ -152,7 +139,7 @@ public final class Subscriber {
         }
     }
 
-    private final Client client;
+    private final ClientState client;
     private final Connection connection;
 
     /** The subscriptions as of the last command that has arrived, even if that command has not run yet. */
@@ -175,7 +162,7 @@ public final class Subscriber {
     private volatile Backlog.@Nullable Account account;
 
     /** Creates the subscriber of a client, which has no subscriptions yet. */
-    public Subscriber(Client client, Connection connection) {
+    public Subscriber(ClientState client, Connection connection) {
         this.client = client;
         this.connection = connection;
         for (Scope scope : Scope.values()) {

@@ -42,7 +42,7 @@ public final class UpgradeErrors {
      * @param subject the command or option that needs the operations, for the error message
      * @throws CommandException if cluster version 3 is not active
      */
-    NodeInternals require(String subject) {
+    public NodeInternals require(String subject) {
         if (internals == null || !internals.supportsCollections()) {
             throw needsVersion(ClusterFeature.COLLECTIONS, subject);
         }
@@ -84,7 +84,7 @@ public final class UpgradeErrors {
      * ignores the count. The request serves only as a way to wait, because the store delays it until this node knows
      * that version 3 is active.
      */
-    CompletableFuture<?> whenVersionKnown() {
+    public CompletableFuture<?> whenVersionKnown() {
         NodeInternals node = internals;
         if (node == null || node.supportsCollections()) {
             return CompletableFuture.completedFuture(null);
@@ -109,7 +109,7 @@ public final class UpgradeErrors {
      *     hold or a node runs an older release. The result is false if the version cannot be determined, because the
      *     application has wrapped the node.
      */
-    CompletableFuture<Boolean> whenActiveVersionKnown() {
+    public CompletableFuture<Boolean> whenActiveVersionKnown() {
         NodeInternals node = internals;
         if (node == null || node.supportsCollections()) {
             return CompletableFuture.completedFuture(false);
@@ -128,7 +128,7 @@ public final class UpgradeErrors {
      * Runs a handler once this node has learned the cluster's version. Only calls on a node that has just started have
      * to wait.
      */
-    void handleWhenVersionLearned(Call call, Handler handler) {
+    public void handleWhenVersionLearned(Call call, Handler handler) {
         if (versionLearned || internals == null || internals.supportsCollections()) {
             handler.handle(call);
             return;

@@ -85,7 +85,7 @@ public final class PubSubCommands {
     /** Returns the node's message bus, which itself waits for the cluster version that it needs. */
     private MessageBus bus(Call call) {
         if (bus == null) {
-            call.runner().require("publish and subscribe");
+            call.versions().require("publish and subscribe");
         }
         return Objects.requireNonNull(bus);
     }

@@ -37,7 +37,8 @@ final class EvalCommands {
 
     EvalCommands(Server server, ScriptEngine engine, ScriptStore store) {
         this.server = server;
-        this.limits = new ScriptLimits(server.scriptTime(), server.scriptMemoryBytes());
+        this.limits =
+                new ScriptLimits(server.config().scriptTime(), server.config().scriptMemoryBytes());
         this.store = store;
         this.cache = new ScriptCache(
                 engine, limits, Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 16));
@@ -119,7 +120,7 @@ final class EvalCommands {
                 handler.handle(call);
                 return;
             }
-            CompletableFuture<?> handled = call.runner().whenVersionKnown().thenRun(() -> handler.handle(call));
+            CompletableFuture<?> handled = call.versions().whenVersionKnown().thenRun(() -> handler.handle(call));
             Futures.whenDone(handled, (done, failure) -> {
                 if (failure != null) {
                     call.fail(failure);
@@ -129,7 +130,7 @@ final class EvalCommands {
     }
 
     private void receiveSource(Call call) {
-        NodeInternals internals = call.runner().require(FEATURE);
+        NodeInternals internals = call.versions().require(FEATURE);
         keyCount(call);
         Bytes source = call.bytes(1);
         String sha = ScriptEngine.sha1(call.raw(1));
@@ -149,7 +150,7 @@ final class EvalCommands {
     }
 
     private void receiveDigest(Call call) {
-        call.runner().require(FEATURE);
+        call.versions().require(FEATURE);
         String sha = requireDigest(call);
         keyCount(call);
         if (store.isConfirmed(sha)) {

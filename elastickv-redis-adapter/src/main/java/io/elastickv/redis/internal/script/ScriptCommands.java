@@ -45,11 +45,11 @@ public final class ScriptCommands {
         sub(script, "exists", -3, "noscript", "Reports which scripts exist.", "sha1 [sha1 ...]")
                 .tips("request_policy:all_shards response_policy:agg_logical_and")
                 .alone()
-                .does(call -> call.runner().handleWhenVersionLearned(call, this::exists));
+                .does(call -> call.versions().handleWhenVersionLearned(call, this::exists));
         sub(script, "flush", -2, "noscript", "Deletes all scripts.", "[ASYNC|SYNC]")
                 .tips("request_policy:all_nodes response_policy:all_succeeded")
                 .alone()
-                .does(call -> call.runner().handleWhenVersionLearned(call, this::flush));
+                .does(call -> call.versions().handleWhenVersionLearned(call, this::flush));
         sub(script, "kill", 2, "noscript allow_busy", "Fails: a script ends by itself at the time limit.", "")
                 .tips("request_policy:all_shards response_policy:one_succeeded")
                 .does(call -> call.reply(Reply.error("NOTBUSY No scripts in execution right now.")));
@@ -92,7 +92,7 @@ public final class ScriptCommands {
         if (call.size() > 3 || (call.size() == 3 && !call.is(2, "sync") && !call.is(2, "async"))) {
             throw new CommandException("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
         } else if (call.runner().supportsCollections()) {
-            call.reply(store.flush(call.store(), call.runner().require("SCRIPT FLUSH")), done -> Replies.OK);
+            call.reply(store.flush(call.store(), call.versions().require("SCRIPT FLUSH")), done -> Replies.OK);
         } else {
             // No script can have been stored before cluster version 3.
             call.reply(Replies.OK);

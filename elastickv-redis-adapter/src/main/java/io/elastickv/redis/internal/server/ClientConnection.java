@@ -1,6 +1,6 @@
 package io.elastickv.redis.internal.server;
 
-import io.elastickv.redis.internal.command.CommandTable;
+import io.elastickv.redis.internal.command.ClientState;
 import io.elastickv.redis.internal.memory.RequestMemory;
 import io.elastickv.redis.internal.resp.ProtocolException;
 import io.elastickv.redis.internal.resp.Reply;
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed write or close ends the connection, which Netty reports.
 final class ClientConnection extends ChannelInboundHandlerAdapter
-        implements CommandPipeline.Connection, Session.Control {
+        implements CommandPipeline.Connection, ClientState.Control {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClientConnection.class);
 
@@ -34,7 +34,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     private final UnparsedInput received = new UnparsedInput();
     private final StallDetector stalls;
     private @Nullable ChannelHandlerContext context;
-    private @Nullable Session session;
+    private @Nullable ClientState session;
     private @Nullable CommandPipeline pipeline;
     private @Nullable ReplyWriter writer;
     private @Nullable ReplyBacklog backlog;
@@ -50,7 +50,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     ClientConnection(RedisServer server) {
         this.server = server;
         this.requests = server.requestMemory().newAccount(() -> execute(this::parse));
-        this.parser = new RequestParser(server.parserLimits(), requests::mayReceive);
+        this.parser = new RequestParser(server.config().limits(), requests::mayReceive);
         this.stalls = new StallDetector(server);
     }
 
@@ -58,7 +58,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
     public void channelActive(ChannelHandlerContext ctx) {
         context = ctx;
         server.statistics().connections.increment();
-        Session client = new Session(
+        ClientState client = new ClientState(
                 server.nextClientId(),
                 ctx.channel().remoteAddress(),
                 ctx.channel().localAddress(),
@@ -68,18 +68,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
         authenticated(client.authenticated());
         writer = new ReplyWriter(ctx.alloc(), this::send);
         backlog = new ReplyBacklog(server, ctx, stalls, () -> execute(Objects.requireNonNull(pipeline)::drain));
-        CommandTable table = server.table();
-        pipeline = new CommandPipeline(
-                table,
-                server.statistics(),
-                client,
-                server.runner(),
-                server.units(),
-                this,
-                backlog,
-                requests,
-                server.maxCallsPerClient(),
-                server.maxUnreadBytes());
+        pipeline = new CommandPipeline(server, client, this, backlog, requests);
         if (!server.admit(client)) {
             server.statistics().rejectedConnections.increment();
             pipeline.abort("ERR max number of clients reached");
@@ -156,10 +145,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter
      * that its client has disconnected. The waiting command could then pop an element that nobody receives.
      */
     private boolean canBufferMore(boolean inputFits) {
-        if (inputFits && received.size() <= server.maxUnreadBytes()) {
+        if (inputFits && received.size() <= server.config().maxUnreadBytes()) {
             return true;
         }
-        Session client = Objects.requireNonNull(session);
+        ClientState client = Objects.requireNonNull(session);
         if (client.isBlocked()) {
             LOG.warn(
                     "Redis client {} sent {} bytes while its blocking command was waiting, so its connection"

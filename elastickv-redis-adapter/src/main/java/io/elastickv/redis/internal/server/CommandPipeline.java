@@ -13,6 +13,7 @@ import io.elastickv.redis.internal.command.Lookups;
 import io.elastickv.redis.internal.command.Permissions;
 import io.elastickv.redis.internal.command.RequestSizes;
 import io.elastickv.redis.internal.command.Statistics;
+import io.elastickv.redis.internal.command.Subscriber;
 import io.elastickv.redis.internal.command.pipeline.CommandUnits;
 import io.elastickv.redis.internal.command.syntax.Ascii;
 import io.elastickv.redis.internal.command.syntax.CommandException;
@@ -37,21 +38,9 @@ import org.slf4j.LoggerFactory;
 final class CommandPipeline {
 
     /** The operations that the pipeline needs from its connection. */
-    interface Connection {
+    interface Connection extends Subscriber.Connection {
         /** Returns whether the current thread is the connection's event loop. */
         boolean inLoop();
-
-        /** Schedules a task on the connection's event loop. */
-        void execute(Runnable task);
-
-        /** Returns whether the connection can currently accept more replies. */
-        boolean writable();
-
-        /** Buffers a reply until {@link #flush} is called. */
-        void write(Reply reply, boolean resp3);
-
-        /** Sends the buffered replies. */
-        void flush();
 
         /** Closes the connection after the written replies have been sent. */
         void close();
@@ -60,7 +49,7 @@ final class CommandPipeline {
     private static final Logger LOG = LoggerFactory.getLogger(CommandPipeline.class);
     private final CommandTable table;
     private final Statistics statistics;
-    private final Session client;
+    private final ClientState client;
     private final CommandRunner runner;
     private final Connection connection;
     private final ReplyBacklog backlog;
@@ -94,29 +83,24 @@ final class CommandPipeline {
     private boolean draining;
     private boolean closing;
 
-    /** @param units runs consecutive commands together, or is null if only commands on the same key keep their order */
     CommandPipeline(
-            CommandTable table,
-            Statistics statistics,
-            Session client,
-            CommandRunner runner,
-            @Nullable CommandUnits units,
+            RedisServer server,
+            ClientState client,
             Connection connection,
             ReplyBacklog backlog,
-            RequestMemory.Account requests,
-            int maxCalls,
-            long maxBytes) {
-        this.table = table;
-        this.statistics = statistics;
+            RequestMemory.Account requests) {
+        CommandUnits units = server.units();
+        this.table = server.table();
+        this.statistics = server.statistics();
         this.client = client;
-        this.runner = runner;
+        this.runner = server.runner();
         this.schedule = units == null ? new KeySchedule(calls) : new SerialSchedule(units);
         this.connection = connection;
         this.backlog = backlog;
         this.requests = requests;
         this.kept = new KeptMemory(client, requests);
-        this.maxCalls = maxCalls;
-        this.maxBytes = maxBytes;
+        this.maxCalls = server.config().maxCallsPerClient();
+        this.maxBytes = server.config().maxUnreadBytes();
     }
 
     ClientState client() {

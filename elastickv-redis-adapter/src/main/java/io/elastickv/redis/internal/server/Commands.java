@@ -46,7 +46,7 @@ final class Commands {
         table.eviction(KeyEviction.of(server.node()));
         new ConnectionCommands(server).define(table);
         new ClientCommands(server).define(table);
-        new StringCommands(server.clock()).define(table);
+        new StringCommands(server.config().clock()).define(table);
         new RangeCommands().define(table);
         new NumberCommands().define(table);
         LcsCommand.define(table);
@@ -60,7 +60,7 @@ final class Commands {
         SortedSetCommands.define(table);
         StreamCommands.define(table);
         new KeyCommands().define(table);
-        new ExpiryCommands(server.clock()).define(table);
+        new ExpiryCommands(server.config().clock()).define(table);
         TransactionCommands.define(table);
         UnsupportedCommands.define(table);
         ScriptCommands.define(table, server);

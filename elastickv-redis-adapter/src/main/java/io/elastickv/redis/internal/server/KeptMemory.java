@@ -1,6 +1,7 @@
 package io.elastickv.redis.internal.server;
 
 import io.elastickv.redis.internal.command.Call;
+import io.elastickv.redis.internal.command.ClientState;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.Subscriber;
 import io.elastickv.redis.internal.command.syntax.CommandException;
@@ -20,13 +21,13 @@ final class KeptMemory {
     /** {@code CLIENT LIST} copies a client's names several times. */
     private static final int NAME_COPIES = 8;
 
-    private final Session client;
+    private final ClientState client;
     private final RequestMemory.Account account;
     private long callBytes;
     private long inputBytes;
     private boolean closed;
 
-    KeptMemory(Session client, RequestMemory.Account account) {
+    KeptMemory(ClientState client, RequestMemory.Account account) {
         this.client = client;
         this.account = account;
     }

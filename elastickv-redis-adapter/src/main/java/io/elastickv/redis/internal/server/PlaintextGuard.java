@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.server;
 
+import io.elastickv.redis.internal.command.ClientState;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -21,7 +22,7 @@ final class PlaintextGuard extends ChannelInboundHandlerAdapter {
         ByteBuf in = (ByteBuf) message;
         if (TlsHandshakeHandler.beginsHandshake(in)) {
             in.release();
-            refusals.refused(Session.text(ctx.channel().remoteAddress()), Refusal.TLS_AT_PLAIN, "");
+            refusals.refused(ClientState.text(ctx.channel().remoteAddress()), Refusal.TLS_AT_PLAIN, "");
             LingeringClose.sendErrorAndClose(ctx, "this port does not speak TLS");
         } else {
             ctx.pipeline().remove(this);

@@ -1,30 +1,27 @@
 package io.elastickv.redis.internal.server;
 
-import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ClusterListener;
 import io.elastickv.api.ElastickvNode;
-import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.collection.HeapLimits;
 import io.elastickv.embedded.internal.shared.JdkTimer;
 import io.elastickv.embedded.internal.shared.MessageBus;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.embedded.internal.shared.SlotScans;
-import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.blocking.BlockedClients;
 import io.elastickv.redis.internal.blocking.BlockingCall;
 import io.elastickv.redis.internal.command.ClientState;
 import io.elastickv.redis.internal.command.CommandRunner;
 import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Server;
+import io.elastickv.redis.internal.command.ServerConfig;
 import io.elastickv.redis.internal.command.ServerMode;
 import io.elastickv.redis.internal.command.Statistics;
+import io.elastickv.redis.internal.command.TlsSettings;
 import io.elastickv.redis.internal.command.pipeline.CommandUnits;
 import io.elastickv.redis.internal.memory.ReplyMemory;
 import io.elastickv.redis.internal.memory.RequestMemory;
 import io.elastickv.redis.internal.resp.Reply;
-import io.elastickv.redis.internal.resp.RequestParser;
-import io.elastickv.redis.internal.script.ScriptLimits;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -41,7 +38,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -66,40 +62,11 @@ import org.slf4j.LoggerFactory;
 /** The Netty server that accepts Redis clients for one node. Thread-safe. */
 public final class RedisServer implements Server, AutoCloseable {
 
-    /**
-     * The server's settings, which the adapter's builder has already validated.
-     *
-     * @param advertisedPort the port to advertise, or 0 to advertise the bound port
-     * @param maxTotalUnreadBytes the limit on the unread replies of all clients together
-     * @param readTimeout how long a client that exceeds {@code maxUnreadBytes} may read nothing before it is
-     *     disconnected
-     */
-    public record Config(
-            String host,
-            int port,
-            ServerMode mode,
-            @Nullable String advertisedHost,
-            int advertisedPort,
-            @Nullable Bytes password,
-            Users users,
-            @Nullable TlsSettings tls,
-            Duration timeout,
-            ScriptLimits scriptLimits,
-            int maxClients,
-            int threads,
-            int maxCallsPerClient,
-            boolean orderAcrossKeys,
-            long maxUnreadBytes,
-            long maxTotalUnreadBytes,
-            Duration readTimeout,
-            RequestParser.Limits limits,
-            InstantSource clock) {}
-
     private static final Logger LOG = LoggerFactory.getLogger(RedisServer.class);
     private static final int BACKLOG = 511;
 
     private final ElastickvNode node;
-    private final Config config;
+    private final ServerConfig config;
     private final CommandRunner runner;
     private final @Nullable CommandUnits units;
     private final Statistics statistics = new Statistics();
@@ -122,7 +89,7 @@ public final class RedisServer implements Server, AutoCloseable {
      */
     private final Semaphore handshakes;
 
-    private final ShortLivedThreads shortLivedThreads;
+    private final AdapterThreads threads;
     private final EventLoopGroup loops;
     private final Pause pause;
     private final BlockedClients blocked;
@@ -137,7 +104,7 @@ public final class RedisServer implements Server, AutoCloseable {
      *
      * @throws UncheckedIOException if the address cannot be bound
      */
-    public RedisServer(ElastickvNode node, Config config) {
+    public RedisServer(ElastickvNode node, ServerConfig config) {
         JdkTimer.start();
         this.node = node;
         this.config = config;
@@ -152,17 +119,16 @@ public final class RedisServer implements Server, AutoCloseable {
                 ? ReplyMemory.HEAP
                 : new ReplyMemory(config.maxTotalUnreadBytes(), System::nanoTime);
         this.table = Commands.table(this);
-        AdapterThreads threads = new AdapterThreads(node.name());
+        this.threads = new AdapterThreads(node.name());
         this.blocking = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
-        this.shortLivedThreads = new ShortLivedThreads(threads);
-        this.loops = shortLivedThreads.call(() -> new NioEventLoopGroup(config.threads(), threads));
+        this.loops = threads.callOnNewThread(() -> new NioEventLoopGroup(config.threads(), threads));
         this.runner = new CommandRunner(this, table, loops);
         this.pause = new Pause(loops);
         this.units = config.orderAcrossKeys() ? new CommandUnits(runner, loops) : null;
         this.blocked = new BlockedClients(
                 loops.next(), (key, version) -> NodeInternals.of(node).awaitChange(key, version));
         table.blockingHandler(call -> BlockingCall.start(call, table.resolve(call.arguments()), blocked));
-        this.listener = shortLivedThreads.call(this::bind);
+        this.listener = threads.callOnNewThread(this::bind);
         this.address = (InetSocketAddress) listener.localAddress();
         this.advertisedHost = AdvertisedHost.choose(config.advertisedHost(), address, node);
         try {
@@ -252,7 +218,7 @@ public final class RedisServer implements Server, AutoCloseable {
             // adapter.
             node.cluster().setAttribute(addressAttribute(), "");
         }
-        shortLivedThreads.call(() -> {
+        threads.callOnNewThread(() -> {
             listener.close().awaitUninterruptibly();
             // A pop that is in flight gets a short time to finish, so that its element still reaches the client.
             blocked.close(Duration.ofSeconds(2)).join();
@@ -262,7 +228,7 @@ public final class RedisServer implements Server, AutoCloseable {
         blocking.shutdownNow();
     }
 
-    boolean admit(Session client) {
+    boolean admit(ClientState client) {
         if (clientCount.incrementAndGet() > config.maxClients()) {
             clientCount.decrementAndGet();
             return false;
@@ -271,7 +237,7 @@ public final class RedisServer implements Server, AutoCloseable {
         return true;
     }
 
-    void remove(Session client) {
+    void remove(ClientState client) {
         if (clients.remove(client.id()) != null) {
             clientCount.decrementAndGet();
         }
@@ -299,11 +265,8 @@ public final class RedisServer implements Server, AutoCloseable {
         return table;
     }
 
-    RequestParser.Limits parserLimits() {
-        return config.limits();
-    }
-
     /** Returns the object that runs pipelined commands together, or null if commands are ordered only by key. */
+    /** Returns the object that runs consecutive commands together, or null if commands are ordered only by key. */
     @Nullable
     CommandUnits units() {
         return units;
@@ -328,23 +291,9 @@ public final class RedisServer implements Server, AutoCloseable {
                 .thenRunAsync(() -> {}, loops);
     }
 
-    int maxCallsPerClient() {
-        return config.maxCallsPerClient();
-    }
-
     @Override
-    public Duration readTimeout() {
-        return config.readTimeout();
-    }
-
-    @Override
-    public long maxUnreadBytes() {
-        return config.maxUnreadBytes();
-    }
-
-    @Override
-    public ServerMode mode() {
-        return config.mode();
+    public ServerConfig config() {
+        return config;
     }
 
     @Override
@@ -355,26 +304,6 @@ public final class RedisServer implements Server, AutoCloseable {
     @Override
     public CommandRunner runner() {
         return runner;
-    }
-
-    @Override
-    public Duration scriptTime() {
-        return config.scriptLimits().time();
-    }
-
-    @Override
-    public long scriptMemoryBytes() {
-        return config.scriptLimits().memoryBytes();
-    }
-
-    @Override
-    public Duration timeout() {
-        return config.timeout();
-    }
-
-    @Override
-    public InstantSource clock() {
-        return config.clock();
     }
 
     @Override
@@ -393,27 +322,6 @@ public final class RedisServer implements Server, AutoCloseable {
     }
 
     @Override
-    public byte @Nullable [] password() {
-        Bytes password = config.password();
-        return password == null ? null : UnsafeBytes.array(password);
-    }
-
-    @Override
-    public boolean tls() {
-        return config.tls() != null;
-    }
-
-    @Override
-    public boolean clientCertificates() {
-        return config.tls() != null && config.tls().clientCertificates();
-    }
-
-    @Override
-    public Users users() {
-        return config.users();
-    }
-
-    @Override
     public void authenticationFailed(ClientState client, String detail) {
         refusals.refused(client.remoteAddress(), Refusal.WRONG_PASSWORD, detail);
     }
@@ -421,16 +329,6 @@ public final class RedisServer implements Server, AutoCloseable {
     @Override
     public <T> CompletableFuture<T> offLoop(Supplier<T> work) {
         return CompletableFuture.supplyAsync(work, blocking);
-    }
-
-    @Override
-    public int maxClients() {
-        return config.maxClients();
-    }
-
-    @Override
-    public int maxStringBytes() {
-        return config.limits().maxStringBytes();
     }
 
     @Override

@@ -112,11 +112,11 @@ final class StallDetector {
                                             + " closed. If the replies to a pipeline exceed {} bytes, read them"
                                             + " while sending the pipeline, or increase maxUnreadBytes.",
                                     ctx.channel().remoteAddress(),
-                                    server.readTimeout(),
-                                    server.maxUnreadBytes());
+                                    server.config().readTimeout(),
+                                    server.config().maxUnreadBytes());
                             ctx.close();
                         },
-                        server.readTimeout().toMillis(),
+                        server.config().readTimeout().toMillis(),
                         TimeUnit.MILLISECONDS);
     }
 

@@ -1,6 +1,8 @@
 package io.elastickv.redis.internal.server;
 
 import io.elastickv.embedded.internal.shared.PeerNameCheck;
+import io.elastickv.redis.internal.command.ClientState;
+import io.elastickv.redis.internal.command.TlsSettings;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -71,7 +73,7 @@ final class TlsHandshakeHandler extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
-        client = Session.text(ctx.channel().remoteAddress());
+        client = ClientState.text(ctx.channel().remoteAddress());
         if (!handshakes.tryAcquire()) {
             refuse(Refusal.TOO_MANY_HANDSHAKES, "");
             ctx.close();

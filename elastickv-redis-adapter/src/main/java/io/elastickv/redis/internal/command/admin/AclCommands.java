@@ -3,6 +3,7 @@ package io.elastickv.redis.internal.command.admin;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.elastickv.redis.internal.acl.User;
+import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.acl.Vocabulary;
 import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.ClientState;
@@ -51,11 +52,13 @@ public final class AclCommands {
             "    Return the current connection username.");
 
     private final Server server;
+    private final Users users;
     private final CommandTable table;
     private final SecureRandom random = new SecureRandom();
 
     public AclCommands(Server server, CommandTable table) {
         this.server = server;
+        this.users = server.config().users();
         this.table = table;
     }
 
@@ -71,9 +74,9 @@ public final class AclCommands {
                 .does(call -> call.reply(
                         bulk(Objects.requireNonNull(call.client().user()).name())));
         sub(acl, "users", 2, ADMIN_FLAGS, "Lists the users' names.", "")
-                .does(call -> call.reply(array(server.users().all().stream().map(User::name))));
+                .does(call -> call.reply(array(users.all().stream().map(User::name))));
         sub(acl, "list", 2, ADMIN_FLAGS, "Lists the users in ACL file format.", "")
-                .does(call -> call.reply(array(server.users().all().stream().map(User::line))));
+                .does(call -> call.reply(array(users.all().stream().map(User::line))));
         sub(acl, "getuser", 3, ADMIN_FLAGS, "Returns a user's rules.", "username")
                 .does(this::getUser);
         sub(acl, "cat", -2, FLAGS, "Lists the categories, or the commands of one.", "[categoryname]")
@@ -100,7 +103,7 @@ public final class AclCommands {
     }
 
     private void getUser(Call call) {
-        User user = server.users().named(call.latin1(2));
+        User user = users.named(call.latin1(2));
         if (user == null) {
             call.reply(Replies.NULL);
             return;
@@ -136,7 +139,7 @@ public final class AclCommands {
     }
 
     private void dryRun(Call call) {
-        User user = server.users().named(call.latin1(2));
+        User user = users.named(call.latin1(2));
         if (user == null) {
             throw new CommandException("ERR User '" + call.latin1(2) + "' not found");
         }
@@ -172,7 +175,7 @@ public final class AclCommands {
     }
 
     private void load(Call call) {
-        if (server.users().file() == null) {
+        if (users.file() == null) {
             throw new CommandException("ERR This Redis instance is not configured to use an ACL file."
                     + " Name one with aclFile() of the adapter's builder.");
         }
@@ -188,7 +191,7 @@ public final class AclCommands {
      */
     private Reply loadFor(ClientState sender) {
         try {
-            server.users().load();
+            users.load();
         } catch (IllegalArgumentException | UncheckedIOException e) {
             return Reply.error("ERR " + e.getMessage() + ". The users are as they were.");
         }

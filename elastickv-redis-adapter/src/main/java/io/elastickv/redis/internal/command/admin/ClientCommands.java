@@ -311,7 +311,7 @@ public final class ClientCommands {
     }
 
     private Predicate<ClientState> ofUser(String name) {
-        if (server.users().named(name) == null) {
+        if (server.config().users().named(name) == null) {
             throw new CommandException("ERR No such user '" + name + "'");
         }
         return client -> {

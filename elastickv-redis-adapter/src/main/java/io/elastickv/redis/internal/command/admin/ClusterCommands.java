@@ -101,7 +101,7 @@ public final class ClusterCommands {
                 .tips("nondeterministic_output")
                 .does(this::replicas);
         cluster.help("5.0.0", HELP);
-        if (server.mode() == ServerMode.STANDALONE) {
+        if (server.config().mode() == ServerMode.STANDALONE) {
             cluster.subcommands().forEach(sub -> sub.does(ServerMode.NO_CLUSTER));
         }
     }
@@ -230,7 +230,7 @@ public final class ClusterCommands {
             lines.append(line(node, topology)).append('\n');
         }
         // A pretended replica would list the keys of its own slots instead of the keys of its pretended master.
-        if (server.mode() == ServerMode.HYBRID
+        if (server.config().mode() == ServerMode.HYBRID
                 && client.library(false).toLowerCase(Locale.ROOT).startsWith(LETTUCE)) {
             for (Topology.Node node : topology.followers()) {
                 lines.append(line(node, topology)).append('\n');
@@ -253,7 +253,7 @@ public final class ClusterCommands {
                 .append(node.master().isPresent() ? "slave " : "master ")
                 .append(node.master().orElse("-"))
                 .append(" 0 ")
-                .append(self ? 0 : server.clock().millis())
+                .append(self ? 0 : server.config().clock().millis())
                 .append(' ')
                 .append(node.epoch())
                 .append(" connected");

@@ -2,6 +2,7 @@ package io.elastickv.redis.internal.command.admin;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.shared.EvictionPolicy;
 import io.elastickv.embedded.internal.shared.KeyEviction;
 import io.elastickv.embedded.internal.shared.KeyspaceEvents;
@@ -14,6 +15,7 @@ import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Hints;
 import io.elastickv.redis.internal.command.Server;
+import io.elastickv.redis.internal.command.ServerConfig;
 import io.elastickv.redis.internal.command.ServerMode;
 import io.elastickv.redis.internal.command.Subscriber;
 import io.elastickv.redis.internal.command.key.ScanCommands;
@@ -91,22 +93,23 @@ public final class ConfigCommands {
 
     /** Returns the current values of all parameters. */
     private Map<String, String> parameters(ClientState client) {
+        ServerConfig config = server.config();
         Map<String, String> map = new LinkedHashMap<>();
-        map.put("aclfile", Objects.toString(server.users().file(), ""));
+        map.put("aclfile", Objects.toString(config.users().file(), ""));
         map.put("appendfsync", "always");
         map.put("appendonly", "yes");
         map.put("bind", server.advertisedHost());
         map.put(
                 "client-output-buffer-limit",
-                "normal 0 " + server.maxUnreadBytes() + " "
-                        + server.readTimeout().toSeconds() + " slave 0 0 0 pubsub " + Subscriber.MAX_WAITING_BYTES
+                "normal 0 " + config.maxUnreadBytes() + " "
+                        + config.readTimeout().toSeconds() + " slave 0 0 0 pubsub " + Subscriber.MAX_WAITING_BYTES
                         + " 0 0");
-        map.put("cluster-enabled", server.mode() == ServerMode.STANDALONE ? "no" : "yes");
+        map.put("cluster-enabled", config.mode() == ServerMode.STANDALONE ? "no" : "yes");
         map.put("cluster-require-full-coverage", "no");
         map.put("databases", Integer.toString(Databases.COUNT));
         map.put("dir", "");
         map.put("latency-tracking-info-percentiles", "50 99 99.9");
-        map.put("maxclients", Integer.toString(server.maxClients()));
+        map.put("maxclients", Integer.toString(config.maxClients()));
         map.put(
                 "maxmemory",
                 Long.toString(server.dataMemory().map(ServerInfo::maxMemory).orElse(0L)));
@@ -119,7 +122,7 @@ public final class ConfigCommands {
                         .map(bus -> bus.keyspaceEvents().toString())
                         .orElse(""));
         map.put("port", Integer.toString(server.tls() ? 0 : server.port()));
-        map.put("proto-max-bulk-len", Integer.toString(server.maxStringBytes()));
+        map.put("proto-max-bulk-len", Integer.toString(config.limits().maxStringBytes()));
         map.put("protected-mode", "no");
         map.put("rdbchecksum", "yes");
         map.put("replica-read-only", "no");
@@ -127,8 +130,8 @@ public final class ConfigCommands {
         map.put("save", "");
         map.put("slave-read-only", "no");
         map.put("timeout", "0");
-        map.put("tls-auth-clients", server.clientCertificates() ? "yes" : "no");
-        map.put("tls-cluster", server.tls() && server.mode() != ServerMode.STANDALONE ? "yes" : "no");
+        map.put("tls-auth-clients", config.tls() != null && config.tls().clientCertificates() ? "yes" : "no");
+        map.put("tls-cluster", server.tls() && config.mode() != ServerMode.STANDALONE ? "yes" : "no");
         map.put("tls-port", Integer.toString(server.tls() ? server.port() : 0));
         map.putAll(hints.all());
         return map;
@@ -140,10 +143,10 @@ public final class ConfigCommands {
      * permissions.
      */
     private String passwordFor(ClientState client) {
-        byte[] password = server.password();
+        Bytes password = server.config().password();
         User user = client.user();
         return password != null && user != null && user.name().equals(Users.DEFAULT)
-                ? new String(password, ISO_8859_1)
+                ? new String(password.toByteArray(), ISO_8859_1)
                 : "";
     }
 

@@ -2,12 +2,12 @@ package io.elastickv.redis.internal.command.admin;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.redis.internal.acl.Account;
 import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.ClientState;
-import io.elastickv.redis.internal.command.CommandRunner;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Family;
@@ -15,6 +15,7 @@ import io.elastickv.redis.internal.command.Futures;
 import io.elastickv.redis.internal.command.Handler;
 import io.elastickv.redis.internal.command.Server;
 import io.elastickv.redis.internal.command.ServerMode;
+import io.elastickv.redis.internal.command.UpgradeErrors;
 import io.elastickv.redis.internal.command.syntax.Arguments;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.command.syntax.Databases;
@@ -103,7 +104,7 @@ public final class ConnectionCommands {
     }
 
     private Handler inCluster(Handler handler) {
-        return server.mode() == ServerMode.STANDALONE ? ServerMode.NO_CLUSTER : handler;
+        return server.config().mode() == ServerMode.STANDALONE ? ServerMode.NO_CLUSTER : handler;
     }
 
     private static CommandSpec clusterMode(Family connection, String name, int arity, String flags) {
@@ -131,12 +132,15 @@ public final class ConnectionCommands {
         }
         // Pipelined commands use the new database at once. If the cluster has no databases yet, these commands fail
         // instead of changing database 0.
-        Futures.whenDone(call.runner().whenVersionKnown(), (known, failure) -> {
+        Futures.whenDone(call.versions().whenVersionKnown(), (known, failure) -> {
             if (call.runner().supportsCollections()) {
                 call.reply(Replies.OK);
             } else {
                 call.client().database(0);
-                call.fail(failure != null ? failure : CommandRunner.unsupported(Databases.FEATURE));
+                call.fail(
+                        failure != null
+                                ? failure
+                                : UpgradeErrors.needsVersion(ClusterFeature.COLLECTIONS, Databases.FEATURE));
             }
         });
     }
@@ -145,7 +149,7 @@ public final class ConnectionCommands {
         if (call.size() > 3) {
             throw CommandException.syntax();
         }
-        if (call.size() == 2 && server.users().anonymous() != null) {
+        if (call.size() == 2 && server.config().users().anonymous() != null) {
             throw new CommandException(
                     "ERR AUTH <password> called without any password configured for the default user."
                             + " Are you sure your configuration is correct?");
@@ -155,10 +159,10 @@ public final class ConnectionCommands {
     }
 
     private void enter(ClientState client, String name, byte[] password) {
-        Account account = server.users().authenticate(name, password);
+        Account account = server.config().users().authenticate(name, password);
         if (account == null) {
             // Do not log an unknown user name. The client may have sent its password in place of the name.
-            User user = server.users().named(name);
+            User user = server.config().users().named(name);
             server.authenticationFailed(
                     client,
                     user == null ? "no such user" : "user " + name + (user.on() ? ": wrong password" : " is off"));
@@ -215,7 +219,7 @@ public final class ConnectionCommands {
                 "id",
                 client.id(),
                 "mode",
-                server.mode().redisName(),
+                server.config().mode().redisName(),
                 "role",
                 "master",
                 "modules",

@@ -59,8 +59,8 @@ public final class ServerCommands {
                 .tips("nondeterministic_output")
                 .doc("Returns the time of this node's clock.", "")
                 .inScripts(in -> time(1000 * in.nowMillis()))
-                .does(call -> call.reply(time(
-                        ChronoUnit.MICROS.between(Instant.EPOCH, server.clock().instant()))));
+                .does(call -> call.reply(time(ChronoUnit.MICROS.between(
+                        Instant.EPOCH, server.config().clock().instant()))));
         table.add("wait", 3)
                 .flags("noscript")
                 .categories("connection")

@@ -89,7 +89,7 @@ final class ServerInfo {
             case "cpu" -> cpu(text);
             case "cluster" -> {
                 heading(text, "Cluster");
-                field(text, "cluster_enabled", server.mode() == ServerMode.STANDALONE ? 0 : 1);
+                field(text, "cluster_enabled", server.config().mode() == ServerMode.STANDALONE ? 0 : 1);
             }
             case "commandstats" -> {
                 heading(text, "Commandstats");
@@ -142,7 +142,7 @@ final class ServerInfo {
         long uptime = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
         heading(text, "Server");
         field(text, "redis_version", ConnectionCommands.REDIS_VERSION);
-        field(text, "redis_mode", server.mode().redisName());
+        field(text, "redis_mode", server.config().mode().redisName());
         field(text, "server_name", "elastickv");
         field(
                 text,
@@ -154,7 +154,7 @@ final class ServerInfo {
         field(text, "process_id", ProcessHandle.current().pid());
         field(text, "run_id", Topology.id(server.node().name()));
         field(text, "tcp_port", server.port());
-        field(text, "server_time_usec", server.clock().millis() * 1000);
+        field(text, "server_time_usec", server.config().clock().millis() * 1000);
         field(text, "uptime_in_seconds", uptime);
         field(text, "uptime_in_days", Duration.ofSeconds(uptime).toDays());
         field(text, "config_file", "");
@@ -163,7 +163,7 @@ final class ServerInfo {
     private void clients(StringBuilder text) {
         heading(text, "Clients");
         field(text, "connected_clients", server.clients().size());
-        field(text, "maxclients", server.maxClients());
+        field(text, "maxclients", server.config().maxClients());
         field(text, "blocked_clients", server.blockedClients(false));
         field(text, "tracking_clients", 0);
         field(text, "clients_in_timeout_table", server.blockedClients(true));

@@ -117,7 +117,7 @@ public final class KeyCommands {
             call.reply(call.store().delete(call.key(1)), existed -> Reply.integer(existed));
             return;
         }
-        call.runner().handleWhenVersionLearned(call, KeyCommands::deleteSeveral);
+        call.versions().handleWhenVersionLearned(call, KeyCommands::deleteSeveral);
     }
 
     private static void deleteSeveral(Call call) {
@@ -153,7 +153,7 @@ public final class KeyCommands {
         if (call.size() == 2) {
             call.reply(countExisting(call, 1, 0), Reply::integer);
         } else {
-            call.runner().handleWhenVersionLearned(call, this::countSeveral);
+            call.versions().handleWhenVersionLearned(call, this::countSeveral);
         }
     }
 

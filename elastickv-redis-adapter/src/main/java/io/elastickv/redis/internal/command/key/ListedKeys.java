@@ -31,7 +31,7 @@ public final class ListedKeys {
 
     /** Returns the keys that an adapter lists now. In cluster mode, a replica lists the keys of its master. */
     public static ListedKeys of(Server server) {
-        return server.mode() == ServerMode.CLUSTER
+        return server.config().mode() == ServerMode.CLUSTER
                 ? new ListedKeys(server, server.topology().listedSlots())
                 : all(server);
     }

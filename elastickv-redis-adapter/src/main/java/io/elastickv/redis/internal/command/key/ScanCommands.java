@@ -118,7 +118,7 @@ public final class ScanCommands {
         }
         // From cluster version 3 on, a flush must spare work queues and scripts, so the version must be known first.
         call.reply(
-                call.runner()
+                call.versions()
                         .whenActiveVersionKnown()
                         .thenCompose(beforeUpgrade -> beforeUpgrade
                                 ? call.store().clear().thenApply(done -> true)
@@ -193,7 +193,7 @@ public final class ScanCommands {
         // Keys can have other types than string only from cluster version 3 on.
         CompletableFuture<?> versionKnown = options.type() == null
                 ? CompletableFuture.completedFuture(null)
-                : call.runner().whenActiveVersionKnown();
+                : call.versions().whenActiveVersionKnown();
         call.reply(versionKnown.thenCompose(known -> KeyListing.scan(call, cursor.get(), options)));
     }
 

@@ -1,4 +1,4 @@
-package io.elastickv.redis.internal.server;
+package io.elastickv.redis.internal.command;
 
 import io.elastickv.embedded.internal.shared.PeerNameCheck;
 import java.time.Duration;
@@ -39,7 +39,7 @@ public record TlsSettings(Supplier<SSLContext> contexts, boolean clientCertifica
     }
 
     /** Returns the context for a new connection. Exceptions from the supplier propagate to the caller. */
-    SSLContext context() {
+    public SSLContext context() {
         return Objects.requireNonNull(contexts.get(), "tls: the supplier gave null");
     }
 
@@ -47,7 +47,7 @@ public record TlsSettings(Supplier<SSLContext> contexts, boolean clientCertifica
      * Creates a server-side engine that accepts TLS 1.2 and 1.3. If the context or the JVM disables one of these
      * versions, that version stays disabled.
      */
-    SSLEngine newEngine(SSLContext context) {
+    public SSLEngine newEngine(SSLContext context) {
         SSLEngine engine = context.createSSLEngine();
         engine.setUseClientMode(false);
         engine.setEnabledProtocols(Stream.of(engine.getEnabledProtocols())
