@@ -5,6 +5,7 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.redis.internal.command.ErrorReplies;
+import io.elastickv.redis.internal.command.Futures;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.time.Duration;
@@ -187,7 +188,7 @@ public final class BlockedClients {
     /** Marks an attempt as in flight, and handles the attempt's result when it arrives. */
     private void follow(Waiter waiter, @Nullable WaitLine woken, CompletableFuture<Reply> attempt) {
         waiter.attempting = true;
-        whenDone(() -> attempt, (reply, failure) -> {
+        whenDone(attempt, (reply, failure) -> {
             waiter.attempting = false;
             if (failure != null) {
                 failed(waiter, woken, failure);
@@ -273,7 +274,7 @@ public final class BlockedClients {
         line.cancelWakeUp();
         CompletableFuture<Void> change = start(() -> changes.await(line.id.key(), version));
         line.wakeUp = change;
-        whenDone(() -> change, (unused, failure) -> {
+        whenDone(change, (unused, failure) -> {
             if (line.wakeUp != change) {
                 return;
             }
@@ -355,11 +356,9 @@ public final class BlockedClients {
         waiter.blockedOrEnded.complete(null);
     }
 
-    /** Starts an operation, and passes its result or its failure to {@code callback} on the executor. */
-    private <T> void whenDone(
-            Supplier<CompletableFuture<T>> operation, BiConsumer<@Nullable T, @Nullable Throwable> callback) {
-        CompletableFuture<T> unused =
-                start(operation).whenComplete((value, failure) -> execute(() -> callback.accept(value, failure)));
+    /** Passes the result or the failure of an operation to {@code callback} on the executor. */
+    private <T> void whenDone(CompletableFuture<T> operation, BiConsumer<@Nullable T, @Nullable Throwable> callback) {
+        Futures.whenDone(operation, (value, failure) -> execute(() -> callback.accept(value, failure)));
     }
 
     private static <T> CompletableFuture<T> start(Supplier<CompletableFuture<T>> operation) {

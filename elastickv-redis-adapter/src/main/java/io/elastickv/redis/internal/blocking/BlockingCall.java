@@ -6,7 +6,6 @@ import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.syntax.Ascii;
 import io.elastickv.redis.internal.command.syntax.Databases;
 import io.elastickv.redis.internal.resp.Reply;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -44,7 +43,7 @@ public record BlockingCall(Call call, List<Bytes> keys, String demand) implement
             return spec.group();
         }
         if (call.is(0, "xreadgroup") && call.is(1, "group") && !hasWord(call, "group", 4)) {
-            return "group " + new String(call.raw(2), StandardCharsets.ISO_8859_1);
+            return "group " + call.latin1(2);
         }
         return "client " + call.client().id();
     }

@@ -42,7 +42,7 @@ public abstract class Call extends Arguments {
         return runner().store();
     }
 
-    /** Returns the checks and waits for the cluster's version. */
+    /** Returns the object that checks the cluster's version. */
     public final UpgradeErrors versions() {
         return runner().versions();
     }
@@ -87,6 +87,15 @@ public abstract class Call extends Arguments {
     /** Completes the call with the error reply that corresponds to {@code failure}. */
     public final void fail(Throwable failure) {
         reply(ErrorReplies.replyTo(failure));
+    }
+
+    /** Fails this call if the given work fails. If the work succeeds, the work itself must send the reply. */
+    public final void forwardFailure(CompletableFuture<?> work) {
+        Futures.whenDone(work, (done, failure) -> {
+            if (failure != null) {
+                fail(failure);
+            }
+        });
     }
 
     /** Completes the call when {@code future} completes, converting the future's value with {@code toReply}. */

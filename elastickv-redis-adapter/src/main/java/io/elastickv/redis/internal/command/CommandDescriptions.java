@@ -2,8 +2,9 @@ package io.elastickv.redis.internal.command;
 
 import io.elastickv.redis.internal.acl.Vocabulary;
 import io.elastickv.redis.internal.command.syntax.KeySpec;
+import io.elastickv.redis.internal.resp.MapReply;
 import io.elastickv.redis.internal.resp.Reply;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -37,8 +38,7 @@ public final class CommandDescriptions {
     }
 
     public static Reply info(CommandSpec spec) {
-        List<Reply> subcommands = new ArrayList<>();
-        spec.subcommands().forEach(sub -> subcommands.add(info(sub)));
+
         List<KeySpec> keys = spec.keys();
         int first = 0;
         int last = 0;
@@ -55,8 +55,7 @@ public final class CommandDescriptions {
             last = end.last() < 0 ? end.last() : end.first() + end.last();
             step = end.step();
         }
-        List<Reply> keySpecs = new ArrayList<>();
-        keys.forEach(part -> keySpecs.add(keySpec(part)));
+
         return Reply.array(
                 Reply.bulk(spec.fullName()),
                 Reply.integer(spec.arity()),
@@ -65,40 +64,35 @@ public final class CommandDescriptions {
                 Reply.integer(last),
                 Reply.integer(step),
                 words(categories(spec)),
-                strings(spec.documentation().tips),
-                new Reply.Group(keySpecs),
-                new Reply.Group(subcommands));
+                new Reply.Group(
+                        spec.documentation().tips.stream().map(Reply::bulk).toList()),
+                new Reply.Group(keys.stream().map(CommandDescriptions::keySpec).toList()),
+                new Reply.Group(spec.subcommands().stream()
+                        .map(CommandDescriptions::info)
+                        .toList()));
     }
 
-    private static Reply words(Iterable<String> words) {
-        List<Reply> items = new ArrayList<>();
-        words.forEach(word -> items.add(Reply.simple(word)));
-        return new Reply.Group(items);
-    }
-
-    private static Reply strings(List<String> texts) {
-        List<Reply> items = new ArrayList<>();
-        texts.forEach(text -> items.add(Reply.bulk(text)));
-        return new Reply.Group(items);
+    private static Reply words(Collection<String> words) {
+        return new Reply.Group(words.stream().map(Reply::simple).toList());
     }
 
     private static Reply keySpec(KeySpec part) {
-        List<Reply> items = new ArrayList<>();
+        MapReply items = new MapReply();
         if (!part.notes().isEmpty()) {
-            add(items, "notes", Reply.bulk(part.notes()));
+            items.add("notes", part.notes());
         }
-        add(items, "flags", words(List.of(part.flags().split(" "))));
-        items.add(Reply.bulk("begin_search"));
+        items.add("flags", words(List.of(part.flags().split(" "))));
         items.add(
+                "begin_search",
                 part.keyword().isEmpty()
                         ? search("index", "index", part.first())
                         : search("keyword", "keyword", part.keyword(), "startfrom", part.first()));
-        items.add(Reply.bulk("find_keys"));
         items.add(
+                "find_keys",
                 part.counted()
                         ? search("keynum", "keynumidx", 0, "firstkey", 1, "keystep", 1)
                         : search("range", "lastkey", part.last(), "keystep", part.step(), "limit", part.limit()));
-        return new Reply.Dictionary(items);
+        return items.toReply();
     }
 
     private static Reply search(String type, Object... namesAndValues) {
@@ -109,31 +103,27 @@ public final class CommandDescriptions {
         return words(List.of(part.flagsFor(arguments).split(" ")));
     }
 
-    public static Reply docs(CommandSpec spec) {
-        List<Reply> items = new ArrayList<>();
-        add(items, "summary", Reply.bulk(spec.documentation().summary));
-        add(items, "since", Reply.bulk(spec.documentation().since));
-        add(items, "group", Reply.bulk(spec.group()));
-        add(items, "complexity", Reply.bulk(spec.documentation().complexity));
+    private static Reply docs(CommandSpec spec) {
+        MapReply items = new MapReply();
+        items.add("summary", spec.documentation().summary);
+        items.add("since", spec.documentation().since);
+        items.add("group", spec.group());
+        items.add("complexity", spec.documentation().complexity);
         if (!spec.documentation().syntax.isEmpty()) {
-            add(
-                    items,
+            items.add(
                     "arguments",
                     Syntax.arguments(spec.documentation().syntax, !spec.keys().isEmpty()));
         }
         if (spec.isContainer()) {
-            List<Reply> subcommands = new ArrayList<>();
-            for (CommandSpec sub : spec.subcommands()) {
-                add(subcommands, sub.fullName(), docs(sub));
-            }
-            add(items, "subcommands", new Reply.Dictionary(subcommands));
+            items.add("subcommands", docs(spec.subcommands()));
         }
-        return new Reply.Dictionary(items);
+        return items.toReply();
     }
 
-    /** Appends one entry to the items of a dictionary. */
-    static void add(List<Reply> items, String name, Reply value) {
-        items.add(Reply.bulk(name));
-        items.add(value);
+    /** Returns the reply of {@code COMMAND DOCS} for the given commands. */
+    public static Reply docs(Collection<CommandSpec> specs) {
+        MapReply byName = new MapReply();
+        specs.forEach(spec -> byName.add(spec.fullName(), docs(spec)));
+        return byName.toReply();
     }
 }

@@ -130,7 +130,7 @@ public final class CommandRunner {
         return versions.supportsCollections();
     }
 
-    /** Returns the checks and waits for the cluster's version. */
+    /** Returns the object that checks the cluster's version. */
     public UpgradeErrors versions() {
         return versions;
     }
@@ -161,18 +161,7 @@ public final class CommandRunner {
      * @param bytes the total length of the paged strings
      */
     public CompletableFuture<Reply> readPaged(Call call, List<Bytes> keys, long bytes) {
-        LeaderRequest.Step step = new LeaderRequest.Step(call.arguments(), call.database(), call.resp3());
-        return submit(
-                        new LeaderRequest(
-                                List.of(step),
-                                true,
-                                null,
-                                "",
-                                Map.of(),
-                                table.hints().thresholds()),
-                        keys,
-                        pagedReads,
-                        bytes)
+        return submit(plainRequest(List.of(stepOf(call)), true), keys, pagedReads, bytes)
                 .thenApply(CommandRunner::onlyReply);
     }
 
@@ -201,7 +190,7 @@ public final class CommandRunner {
     /** Runs pipelined calls of one user in one request, without completing the calls. */
     public CompletableFuture<Reply> runTogether(List<? extends Call> calls) {
         List<LeaderRequest.Step> steps = new ArrayList<>(calls.size());
-        calls.forEach(call -> steps.add(new LeaderRequest.Step(call.arguments(), call.database(), call.resp3())));
+        calls.forEach(call -> steps.add(stepOf(call)));
         return run(calls.get(0).user(), steps, false, null, Map.of());
     }
 
@@ -263,10 +252,17 @@ public final class CommandRunner {
     }
 
     private CompletableFuture<Reply> submitWrites(Bytes key, List<LeaderRequest.Step> steps) {
-        return submit(
-                new LeaderRequest(
-                        steps, false, null, "", Map.of(), table.hints().thresholds()),
-                List.of(key));
+        return submit(plainRequest(steps, false), List.of(key));
+    }
+
+    /** Returns a request that runs no script and watches no key. */
+    private LeaderRequest plainRequest(List<LeaderRequest.Step> steps, boolean mayBlock) {
+        return new LeaderRequest(
+                steps, mayBlock, null, "", Map.of(), table.hints().thresholds());
+    }
+
+    private static LeaderRequest.Step stepOf(Call call) {
+        return new LeaderRequest.Step(call.arguments(), call.database(), call.resp3());
     }
 
     private CompletableFuture<Reply> submitIfSupported(String feature, LeaderRequest request, List<Bytes> keys) {

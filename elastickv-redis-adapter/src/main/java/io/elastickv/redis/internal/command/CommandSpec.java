@@ -306,11 +306,7 @@ public final class CommandSpec {
 
     /** Declares that the argument at {@code countIndex} is the number of the keys that follow it. */
     public CommandSpec countedKeys(int countIndex, String keyFlags) {
-        return countedKeys(countIndex, keyFlags, "");
-    }
-
-    public CommandSpec countedKeys(int countIndex, String keyFlags, String notes) {
-        return add(new KeySpec("", countIndex, 0, 1, 0, true, keyFlags, notes));
+        return add(new KeySpec("", countIndex, 0, 1, 0, true, keyFlags, ""));
     }
 
     /**

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Maps command names to their specifications. The table is filled once and can then be read from any thread. */
@@ -83,17 +84,14 @@ public final class CommandTable {
         return hints;
     }
 
-    /** Resets the statistics of all commands. */
-    public void resetStatistics() {
-        for (CommandSpec spec : commands.values()) {
-            spec.statistics().reset();
-            spec.subcommands().forEach(sub -> sub.statistics().reset());
-        }
-    }
-
     /** Returns all commands in the order in which they were defined. */
     public Collection<CommandSpec> commands() {
         return commands.values();
+    }
+
+    /** Returns all commands, each followed by its subcommands. */
+    public Stream<CommandSpec> withSubcommands() {
+        return commands().stream().flatMap(spec -> Stream.concat(Stream.of(spec), spec.subcommands().stream()));
     }
 
     public @Nullable CommandSpec byName(String lowerName) {

@@ -59,7 +59,7 @@ public final class ErrorReplies {
                     "ERR outcome unknown: the command may or may not have taken effect: " + cause.getMessage());
         }
         if (cause instanceof InvalidRequestException invalid) {
-            return invalid(invalid);
+            return Reply.error(lineFor(invalid));
         }
         LOG.error("A command failed unexpectedly", cause);
         return Reply.error("ERR internal error: " + cause.getClass().getSimpleName());
@@ -85,19 +85,13 @@ public final class ErrorReplies {
         return error.line().startsWith("TRYAGAIN ");
     }
 
-    private static Reply invalid(InvalidRequestException invalid) {
-        switch (invalid.reason()) {
-            case NOT_AN_INTEGER:
-                return Reply.error("ERR value is not an integer or out of range");
-            case INTEGER_OVERFLOW:
-                return Reply.error("ERR increment or decrement would overflow");
-            case CROSS_SLOT:
-                return Reply.error(CROSS_SLOT);
-            case INVALID_ARGUMENT:
-            case UNSUPPORTED:
-            default:
-                return Reply.error("ERR " + CommandRunner.messageOf(invalid));
-        }
+    private static String lineFor(InvalidRequestException invalid) {
+        return switch (invalid.reason()) {
+            case NOT_AN_INTEGER -> "ERR value is not an integer or out of range";
+            case INTEGER_OVERFLOW -> "ERR increment or decrement would overflow";
+            case CROSS_SLOT -> CROSS_SLOT;
+            default -> "ERR " + CommandRunner.messageOf(invalid);
+        };
     }
 
     /** The error for a command whose keys must be in one slot but are not. */

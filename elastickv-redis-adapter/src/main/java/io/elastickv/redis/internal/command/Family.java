@@ -1,11 +1,11 @@
 package io.elastickv.redis.internal.command;
 
 /**
- * Fills in the metadata that the commands for one data type have in common.
+ * Fills in the metadata that related commands have in common.
  *
  * @param table the table to which the commands are added
  * @param group the command group
- * @param category the ACL category of the data type
+ * @param category the ACL category that the commands have in addition to the categories of their flags
  * @param complexity the complexity of a command that does not state its own
  */
 public record Family(CommandTable table, String group, String category, String complexity) {

@@ -105,21 +105,18 @@ public final class Hints {
     }
 
     private static void yesOrNo(String name, boolean initial) {
-        HINTS.put(name, new Hint(initial ? "yes" : "no", value -> {
-            String lower = value.toLowerCase(Locale.ROOT);
-            if (!lower.equals("yes") && !lower.equals("no")) {
-                throw new IllegalArgumentException("argument must be 'yes' or 'no'");
-            }
-            return lower;
-        }));
+        oneOf(name, initial ? "yes" : "no", List.of("yes", "no"), "argument must be 'yes' or 'no'");
     }
 
     private static void oneOf(String name, String initial, List<String> choices) {
+        oneOf(name, initial, choices, "argument(s) must be one of the following: " + String.join(", ", choices));
+    }
+
+    private static void oneOf(String name, String initial, List<String> choices, String error) {
         HINTS.put(name, new Hint(initial, value -> {
             String lower = value.toLowerCase(Locale.ROOT);
             if (!choices.contains(lower)) {
-                throw new IllegalArgumentException(
-                        "argument(s) must be one of the following: " + String.join(", ", choices));
+                throw new IllegalArgumentException(error);
             }
             return lower;
         }));

@@ -1,12 +1,14 @@
 package io.elastickv.redis.internal.command;
 
+import io.elastickv.redis.internal.resp.MapReply;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.regex.Matcher;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,17 +63,14 @@ final class Syntax {
         }
     }
 
-    private final List<String> words = new ArrayList<>();
+    private final List<String> words;
     private final boolean hasKeys;
     private int at;
     private int keyCount;
 
     private Syntax(String text, boolean hasKeys) {
         this.hasKeys = hasKeys;
-        Matcher matcher = WORDS.matcher(text);
-        while (matcher.find()) {
-            words.add(matcher.group());
-        }
+        this.words = WORDS.matcher(text).results().map(MatchResult::group).toList();
     }
 
     /** Parses {@code text} and returns its {@code COMMAND DOCS} structure. */
@@ -145,9 +144,7 @@ final class Syntax {
     }
 
     private static String nameOf(List<Argument> parts) {
-        List<String> names = new ArrayList<>();
-        parts.forEach(part -> names.add(part.name.toLowerCase(Locale.ROOT)));
-        return String.join("_", names);
+        return parts.stream().map(part -> part.name.toLowerCase(Locale.ROOT)).collect(Collectors.joining("_"));
     }
 
     private static boolean repeats(List<Argument> inner) {
@@ -170,16 +167,16 @@ final class Syntax {
     }
 
     private Reply reply(Argument argument) {
-        List<Reply> items = new ArrayList<>();
+        MapReply items = new MapReply();
         String type = type(argument);
-        CommandDescriptions.add(items, "name", Reply.bulk(argument.name.toLowerCase(Locale.ROOT)));
-        CommandDescriptions.add(items, "type", Reply.bulk(type));
+        items.add("name", argument.name.toLowerCase(Locale.ROOT));
+        items.add("type", type);
         if (type.equals("key")) {
-            CommandDescriptions.add(items, "key_spec_index", Reply.integer(keyCount++));
+            items.add("key_spec_index", keyCount++);
         }
         String token = argument.kind == Kind.TOKEN ? argument.name : argument.token;
         if (token != null) {
-            CommandDescriptions.add(items, "token", Reply.bulk(token));
+            items.add("token", token);
         }
         List<Reply> flags = new ArrayList<>();
         if (argument.optional) {
@@ -189,34 +186,33 @@ final class Syntax {
             flags.add(Reply.simple("multiple"));
         }
         if (!flags.isEmpty()) {
-            CommandDescriptions.add(items, "flags", new Reply.Group(flags));
+            items.add("flags", new Reply.Group(flags));
         }
         if (!argument.parts.isEmpty()) {
-            CommandDescriptions.add(items, "arguments", replies(argument.parts));
+            items.add("arguments", replies(argument.parts));
         }
-        return new Reply.Dictionary(items);
+        return items.toReply();
     }
 
     private String type(Argument argument) {
-        switch (argument.kind) {
-            case TOKEN:
-                return "pure-token";
-            case ONE_OF:
-                return "oneof";
-            case BLOCK:
-                return "block";
-            case WORD:
-            default:
-                if (hasKeys && KEYS.contains(argument.name)) {
-                    return "key";
-                }
-                if (argument.name.startsWith("unix-time")) {
-                    return "unix-time";
-                }
-                if (argument.name.equals("pattern")) {
-                    return "pattern";
-                }
-                return INTEGERS.contains(argument.name) ? "integer" : "string";
+        return switch (argument.kind) {
+            case TOKEN -> "pure-token";
+            case ONE_OF -> "oneof";
+            case BLOCK -> "block";
+            case WORD -> wordType(argument);
+        };
+    }
+
+    private String wordType(Argument argument) {
+        if (hasKeys && KEYS.contains(argument.name)) {
+            return "key";
         }
+        if (argument.name.startsWith("unix-time")) {
+            return "unix-time";
+        }
+        if (argument.name.equals("pattern")) {
+            return "pattern";
+        }
+        return INTEGERS.contains(argument.name) ? "integer" : "string";
     }
 }

@@ -14,21 +14,18 @@ public final class TransactionCommands {
     private TransactionCommands() {}
 
     public static void define(CommandTable table) {
-        Family transactions = new Family(table, "transactions", "transaction", "O(1)");
-        transactions
-                .add("multi", 1, "1.2.0", FLAGS)
+        Family family = new Family(table, "transactions", "transaction", "O(1)");
+        family.add("multi", 1, "1.2.0", FLAGS)
                 .doc("Begins a transaction: the commands that follow wait for EXEC.", "")
                 .does(call -> {
                     call.client().multi().begin();
                     call.reply(Replies.OK);
                 });
-        transactions
-                .add("exec", 1, "1.2.0", "noscript loading stale skip_slowlog")
+        family.add("exec", 1, "1.2.0", "noscript loading stale skip_slowlog")
                 .complexity("Depends on commands in the transaction")
                 .doc("Atomically runs the commands queued since MULTI.", "")
                 .onArrival(call -> call.client().multi().exec(call));
-        transactions
-                .add("discard", 1, "2.0.0", FLAGS)
+        family.add("discard", 1, "2.0.0", FLAGS)
                 .complexity("O(N), when N is the number of queued commands")
                 .doc("Discards the commands queued since MULTI.", "")
                 .does(call -> {
@@ -38,8 +35,7 @@ public final class TransactionCommands {
                     call.client().multi().discard();
                     call.reply(Replies.OK);
                 });
-        CommandSpec watch = transactions
-                .add("watch", -2, "2.2.0", FLAGS)
+        CommandSpec watch = family.add("watch", -2, "2.2.0", FLAGS)
                 .key(1, -1, 1, "RO")
                 .complexity("O(1) for every key.")
                 .doc("Makes the next EXEC abort if any of these keys changes first.", "key [key ...]");
@@ -48,8 +44,7 @@ public final class TransactionCommands {
             Watches watches = call.client().multi().watch(keys);
             return then -> then.reply(watches.read(then.store(), keys), done -> Replies.OK);
         });
-        transactions
-                .add("unwatch", 1, "2.2.0", FLAGS)
+        family.add("unwatch", 1, "2.2.0", FLAGS)
                 .doc("Stops watching all keys.", "")
                 .does(call -> {
                     call.client().multi().unwatch();

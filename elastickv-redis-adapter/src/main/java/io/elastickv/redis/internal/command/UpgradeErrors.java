@@ -133,11 +133,7 @@ public final class UpgradeErrors {
             handler.handle(call);
             return;
         }
-        Futures.whenDone(whenActiveVersionKnown().thenRun(() -> handler.handle(call)), (done, failure) -> {
-            if (failure != null) {
-                call.fail(failure);
-            }
-        });
+        call.forwardFailure(whenActiveVersionKnown().thenRun(() -> handler.handle(call)));
     }
 
     private static boolean isBeforeUpgrade(UpgradeStatus status, ClusterFeature feature) {

@@ -4,7 +4,10 @@ import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.glob.Glob;
 import io.elastickv.redis.internal.resp.Reply;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,8 +20,11 @@ import org.jspecify.annotations.Nullable;
  */
 record ElementScan(int count, @Nullable Glob pattern, Runnable checkTime) {
 
-    /** The reply for a key that does not exist. */
-    static final Reply EMPTY = reply(0, List.of());
+    /** Visits the next elements of a collection. */
+    interface Step<C> {
+        /** Passes the items of the reply to {@code items}, and returns the next cursor. */
+        long visit(C collection, long cursor, ElementScan scan, Consumer<byte[]> items);
+    }
 
     private static final int DEFAULT_COUNT = 10;
     /** {@code COUNT} is only a hint, so a greater value is reduced to this limit. */
@@ -27,8 +33,20 @@ record ElementScan(int count, @Nullable Glob pattern, Runnable checkTime) {
     /** A parsed pattern needs many times the memory of its text, so the length of the text is limited. */
     private static final int MAX_PATTERN_BYTES = 64 << 10;
 
+    /** Runs a scan command on the collection that {@code find} returns, which is null if the key does not exist. */
+    static <C> Reply run(Invocation in, Function<Invocation, @Nullable C> find, Step<C> step) {
+        long cursor = cursor(in);
+        C collection = find.apply(in);
+        ReplyBudget budget = new ReplyBudget();
+        List<Reply> items = new ArrayList<>();
+        long next = collection == null
+                ? 0
+                : step.visit(collection, cursor, parse(in), item -> items.add(budget.bulk(item)));
+        return Reply.array(Reply.bulk(Long.toUnsignedString(next)), Reply.array(items));
+    }
+
     /** Parses the cursor, which is the argument after the key. Like Redis, accepts a sign and the empty string. */
-    static long cursor(Invocation in) {
+    private static long cursor(Invocation in) {
         String text = in.text(2);
         try {
             if (text.startsWith("-") && !text.startsWith("-+")) {
@@ -40,7 +58,7 @@ record ElementScan(int count, @Nullable Glob pattern, Runnable checkTime) {
         }
     }
 
-    static ElementScan parse(Invocation in) {
+    private static ElementScan parse(Invocation in) {
         long count = DEFAULT_COUNT;
         Glob pattern = null;
         for (int i = 3; i < in.size(); i += 2) {
@@ -64,9 +82,5 @@ record ElementScan(int count, @Nullable Glob pattern, Runnable checkTime) {
 
     boolean matches(byte[] element) {
         return pattern == null || pattern.matches(element, checkTime);
-    }
-
-    static Reply reply(long nextCursor, List<Reply> items) {
-        return Reply.array(Reply.bulk(Long.toUnsignedString(nextCursor)), Reply.array(items));
     }
 }

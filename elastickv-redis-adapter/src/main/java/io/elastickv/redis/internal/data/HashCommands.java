@@ -15,6 +15,7 @@ import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -95,7 +96,7 @@ public final class HashCommands {
         hash.add("hscan", -3, "2.8.0", "readonly", "RO access")
                 .tips("nondeterministic_output")
                 .doc("Returns some fields of a hash and the next cursor.", "key cursor [MATCH pattern] [COUNT count]")
-                .runs(HashCommands::scan);
+                .runs(in -> ElementScan.run(in, HashCommands::find, HashCommands::scan));
     }
 
     private static @Nullable HashValue find(Invocation in) {
@@ -255,21 +256,12 @@ public final class HashCommands {
         return Reply.array(items);
     }
 
-    private static Reply scan(Invocation in) {
-        long cursor = ElementScan.cursor(in);
-        HashValue hash = find(in);
-        if (hash == null) {
-            return ElementScan.EMPTY;
-        }
-        ElementScan scan = ElementScan.parse(in);
-        ReplyBudget budget = new ReplyBudget();
-        List<Reply> items = new ArrayList<>();
-        long next = hash.scan(cursor, scan.count(), entry -> {
+    private static long scan(HashValue hash, long cursor, ElementScan scan, Consumer<byte[]> items) {
+        return hash.scan(cursor, scan.count(), entry -> {
             if (scan.matches(entry.key())) {
-                items.add(budget.bulk(entry.key()));
-                items.add(budget.bulk(entry.value()));
+                items.accept(entry.key());
+                items.accept(entry.value());
             }
         });
-        return ElementScan.reply(next, items);
     }
 }

@@ -96,7 +96,7 @@ final class ListPops {
         long timeout = Pops.timeoutMillis(in, in.size() - 1);
         return Pops.fromFirstOrBlock(
                 in,
-                Pops.keysBetween(in, 1, in.size() - 1),
+                in.keys(1, in.size() - 1),
                 ValueType.LIST,
                 timeout,
                 key -> Reply.array(Pops.name(key), popOne(in, key, last)));

@@ -7,7 +7,6 @@ import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.command.syntax.Databases;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +41,7 @@ final class Pops {
             if (next < in.size()) {
                 throw CommandException.syntax();
             }
-            return new Multiple(keysBetween(in, index + 1, endIndex), last, count);
+            return new Multiple(in.keys(index + 1, endIndex), last, count);
         }
     }
 
@@ -78,15 +77,6 @@ final class Pops {
             throw new CommandException("ERR timeout is negative");
         }
         return (long) millis;
-    }
-
-    /** Returns the store keys of the arguments from {@code from} up to, but not including, {@code to}. */
-    static List<Bytes> keysBetween(Invocation in, int from, int to) {
-        List<Bytes> keys = new ArrayList<>(to - from);
-        for (int i = from; i < to; i++) {
-            keys.add(in.key(i));
-        }
-        return keys;
     }
 
     /** Applies {@code pop} to the first key that exists, or returns a null array if no key exists. */

@@ -15,8 +15,10 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Implements the commands that compute the intersection, union or difference of sets. */
@@ -70,13 +72,7 @@ final class SetAlgebra {
     }
 
     private static List<SetValue> existing(List<@Nullable SetValue> operands) {
-        List<SetValue> sets = new ArrayList<>();
-        for (SetValue operand : operands) {
-            if (operand != null) {
-                sets.add(operand);
-            }
-        }
-        return sets;
+        return operands.stream().filter(Objects::nonNull).collect(Collectors.toCollection(ArrayList::new));
     }
 
     private static List<byte[]> intersection(Invocation in, List<@Nullable SetValue> operands) {

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -64,7 +65,7 @@ public final class SetCommands {
         set.add("sscan", -3, "2.8.0", "readonly", "RO access")
                 .tips("nondeterministic_output")
                 .doc("Returns some members of a set and the next cursor.", "key cursor [MATCH pattern] [COUNT count]")
-                .runs(SetCommands::scan);
+                .runs(in -> ElementScan.run(in, SetCommands::find, SetCommands::scan));
         SetAlgebra.define(set);
     }
 
@@ -102,16 +103,9 @@ public final class SetCommands {
             removed += set.remove(member) ? 1 : 0;
         }
         if (removed > 0) {
-            reportRemoval(in, "srem", set.size() == 0);
+            Pops.removed(in, 's', "srem", in.key(1), set.size());
         }
         return removed;
-    }
-
-    private static void reportRemoval(Invocation in, String event, boolean emptied) {
-        in.event('s', event, in.key(1));
-        if (emptied) {
-            in.event('g', "del", in.key(1));
-        }
     }
 
     private static Reply move(Invocation in) {
@@ -149,7 +143,7 @@ public final class SetCommands {
             ReplyBudget.checkCount(count);
             popped = replies(set.pop(count, in.random()).iterator(), count);
         }
-        reportRemoval(in, "spop", all);
+        Pops.removed(in, 's', "spop", in.key(1), all ? 0 : set.size());
         return single ? popped.get(0) : new Reply.Group(popped);
     }
 
@@ -204,20 +198,11 @@ public final class SetCommands {
         return Reply.array(items);
     }
 
-    private static Reply scan(Invocation in) {
-        long cursor = ElementScan.cursor(in);
-        SetValue set = find(in);
-        if (set == null) {
-            return ElementScan.EMPTY;
-        }
-        ElementScan scan = ElementScan.parse(in);
-        ReplyBudget budget = new ReplyBudget();
-        List<Reply> items = new ArrayList<>();
-        long next = set.scan(cursor, scan.count(), member -> {
+    private static long scan(SetValue set, long cursor, ElementScan scan, Consumer<byte[]> items) {
+        return set.scan(cursor, scan.count(), member -> {
             if (scan.matches(member)) {
-                items.add(budget.bulk(member));
+                items.accept(member);
             }
         });
-        return ElementScan.reply(next, items);
     }
 }

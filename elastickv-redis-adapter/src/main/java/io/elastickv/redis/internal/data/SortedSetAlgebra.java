@@ -67,27 +67,24 @@ final class SortedSetAlgebra {
         this.checkTime = checkTime;
     }
 
-    static void define(Family sortedSets) {
-        define(sortedSets, "zunion", Operation.UNION, "2.0.0", WEIGHTED);
-        define(sortedSets, "zinter", Operation.INTERSECTION, "2.0.0", WEIGHTED);
-        define(sortedSets, "zdiff", Operation.DIFFERENCE, "6.2.0", KEYS);
-        sortedSets
-                .add("zintercard", -3, "7.0.0", "readonly")
+    static void define(Family family) {
+        define(family, "zunion", Operation.UNION, "2.0.0", WEIGHTED);
+        define(family, "zinter", Operation.INTERSECTION, "2.0.0", WEIGHTED);
+        define(family, "zdiff", Operation.DIFFERENCE, "6.2.0", KEYS);
+        family.add("zintercard", -3, "7.0.0", "readonly")
                 .countedKeys(1, "RO access")
                 .doc("Returns the size of the intersection of sorted sets.", KEYS + " [LIMIT limit]")
                 .runs(in -> run(in, "zintercard", Operation.INTERSECTION, Output.COUNT));
     }
 
-    private static void define(Family sortedSets, String name, Operation operation, String storeSince, String syntax) {
+    private static void define(Family family, String name, Operation operation, String storeSince, String syntax) {
         String result = "the " + operation.name().toLowerCase(Locale.ROOT) + " of sorted sets.";
-        sortedSets
-                .add(name, -3, "6.2.0", "readonly")
+        family.add(name, -3, "6.2.0", "readonly")
                 .countedKeys(1, "RO access")
                 .doc("Returns " + result, syntax + " [WITHSCORES]")
                 .runs(in -> run(in, name, operation, Output.REPLY));
         String storeName = name + "store";
-        sortedSets
-                .add(storeName, -4, storeSince, "write denyoom", "OW update")
+        family.add(storeName, -4, storeSince, "write denyoom", "OW update")
                 .countedKeys(2, "RO access")
                 .doc("Stores " + result, "destination " + syntax)
                 .runs(in -> run(in, storeName, operation, Output.STORE));
@@ -130,7 +127,7 @@ final class SortedSetAlgebra {
             throw CommandException.syntax();
         }
         int end = countIndex + 1 + (int) count;
-        Pops.keysBetween(in, countIndex + 1, end).forEach(key -> inputs.add(new SortedSetOperand(in, key)));
+        in.keys(countIndex + 1, end).forEach(key -> inputs.add(new SortedSetOperand(in, key)));
         return end;
     }
 

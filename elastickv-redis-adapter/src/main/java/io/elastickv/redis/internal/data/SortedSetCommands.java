@@ -1,5 +1,7 @@
 package io.elastickv.redis.internal.data;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.collection.SortedSetValue;
 import io.elastickv.embedded.internal.collection.SortedSetValue.Scored;
@@ -16,6 +18,7 @@ import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The commands on single members of a sorted set. This class also defines the rest of the command family. */
@@ -46,55 +49,45 @@ public final class SortedSetCommands {
 
     /** Adds all sorted set commands to the table. */
     public static void define(CommandTable table) {
-        Family sortedSets = Family.collections(table, "sorted-set");
-        sortedSets
-                .add("zadd", -4, "1.2.0", "write denyoom fast", "RW update")
+        Family family = Family.collections(table, "sorted-set");
+        family.add("zadd", -4, "1.2.0", "write denyoom fast", "RW update")
                 .doc(
                         "Adds members or changes their scores.",
                         "key [NX|XX] [GT|LT] [CH] [INCR] score member [score member ...]")
                 .runs(in -> put(in, EnumSet.noneOf(Option.class)));
-        sortedSets
-                .add("zincrby", 4, "1.2.0", "write denyoom fast", "RW access update")
+        family.add("zincrby", 4, "1.2.0", "write denyoom fast", "RW access update")
                 .doc("Adds a number to the score of a member.", "key increment member")
                 .runs(in -> put(in, EnumSet.of(Option.INCR)));
-        sortedSets
-                .add("zrem", -3, "1.2.0", "write fast", "RW delete")
+        family.add("zrem", -3, "1.2.0", "write fast", "RW delete")
                 .doc("Removes members.", "key member [member ...]")
                 .runs(SortedSetCommands::remove);
-        sortedSets
-                .add("zcard", 2, "1.2.0", "readonly fast", "RO")
+        family.add("zcard", 2, "1.2.0", "readonly fast", "RO")
                 .complexity("O(1)")
                 .doc("Returns the number of members.", "key")
                 .runs(SortedSetCommands::size);
-        sortedSets
-                .add("zscore", 3, "1.2.0", "readonly fast", "RO access")
+        family.add("zscore", 3, "1.2.0", "readonly fast", "RO access")
                 .doc("Returns the score of a member.", "key member")
                 .runs(in -> score(find(in), in.raw(2)));
-        sortedSets
-                .add("zmscore", -3, "6.2.0", "readonly fast", "RO access")
+        family.add("zmscore", -3, "6.2.0", "readonly fast", "RO access")
                 .doc("Returns the scores of several members.", "key member [member ...]")
                 .runs(SortedSetCommands::scores);
-        sortedSets
-                .add("zrank", 3, "2.0.0", "readonly fast", "RO access")
+        family.add("zrank", 3, "2.0.0", "readonly fast", "RO access")
                 .doc("Returns the position of a member, counted from the lowest score.", "key member")
                 .runs(in -> rank(in, false));
-        sortedSets
-                .add("zrevrank", 3, "2.0.0", "readonly fast", "RO access")
+        family.add("zrevrank", 3, "2.0.0", "readonly fast", "RO access")
                 .doc("Returns the position of a member, counted from the highest score.", "key member")
                 .runs(in -> rank(in, true));
-        sortedSets
-                .add("zrandmember", -2, "6.2.0", "readonly", "RO access")
+        family.add("zrandmember", -2, "6.2.0", "readonly", "RO access")
                 .tips("nondeterministic_output")
                 .doc("Returns random members.", "key [count [WITHSCORES]]")
                 .runs(SortedSetCommands::random);
-        sortedSets
-                .add("zscan", -3, "2.8.0", "readonly", "RO access")
+        family.add("zscan", -3, "2.8.0", "readonly", "RO access")
                 .tips("nondeterministic_output")
                 .doc("Iterates over the members and their scores.", "key cursor [MATCH pattern] [COUNT count]")
-                .runs(SortedSetCommands::scan);
-        SortedSetRanges.define(sortedSets);
-        SortedSetPops.define(sortedSets);
-        SortedSetAlgebra.define(sortedSets);
+                .runs(in -> ElementScan.run(in, SortedSetCommands::find, SortedSetCommands::scan));
+        SortedSetRanges.define(family);
+        SortedSetPops.define(family);
+        SortedSetAlgebra.define(family);
     }
 
     /** Returns the sorted set that the first argument names, or null if the key does not exist. */
@@ -242,23 +235,14 @@ public final class SortedSetCommands {
         return results.toReply();
     }
 
-    private static Reply scan(Invocation in) {
-        long cursor = ElementScan.cursor(in);
-        SortedSetValue set = find(in);
-        if (set == null) {
-            return ElementScan.EMPTY;
-        }
-        ElementScan scan = ElementScan.parse(in);
+    private static long scan(SortedSetValue set, long cursor, ElementScan scan, Consumer<byte[]> items) {
         boolean small = set.encoding().equals("listpack");
-        ReplyBudget budget = new ReplyBudget();
-        List<Reply> items = new ArrayList<>();
-        long next = set.scan(cursor, scan.count(), found -> {
+        return set.scan(cursor, scan.count(), found -> {
             if (scan.matches(found.member())) {
-                items.add(budget.bulk(found.member()));
-                items.add(budget.charge(Reply.bulk(scanText(found.score(), small))));
+                items.accept(found.member());
+                items.accept(scanText(found.score(), small).getBytes(UTF_8));
             }
         });
-        return ElementScan.reply(next, items);
     }
 
     /** Formats a score for {@code ZSCAN}. Redis shows the whole numbers of a small sorted set without an exponent. */

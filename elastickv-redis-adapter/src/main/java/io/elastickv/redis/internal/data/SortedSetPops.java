@@ -19,19 +19,17 @@ final class SortedSetPops {
 
     private SortedSetPops() {}
 
-    static void define(Family sortedSets) {
-        defineEnd(sortedSets, "zpopmin", "lowest", false);
-        defineEnd(sortedSets, "zpopmax", "highest", true);
-        sortedSets
-                .add("zmpop", -4, "7.0.0", "write")
+    static void define(Family family) {
+        defineEnd(family, "zpopmin", "lowest", false);
+        defineEnd(family, "zpopmax", "highest", true);
+        family.add("zmpop", -4, "7.0.0", "write")
                 .countedKeys(1, Pops.KEY_FLAGS)
                 .doc("Removes and returns members of the first sorted set that exists.", MULTIPLE)
                 .runs(in -> {
                     Pops.Multiple request = Pops.Multiple.parse(in, 1, "min", "max");
                     return Pops.fromFirst(in, request.keys(), key -> popNamed(in, key, request));
                 });
-        sortedSets
-                .add("bzmpop", -5, "7.0.0", "write blocking")
+        family.add("bzmpop", -5, "7.0.0", "write blocking")
                 .countedKeys(2, Pops.KEY_FLAGS)
                 .doc("Works like ZMPOP, but waits for a member.", "timeout " + MULTIPLE)
                 .runs(in -> {
@@ -42,13 +40,11 @@ final class SortedSetPops {
                 });
     }
 
-    private static void defineEnd(Family sortedSets, String name, String end, boolean highest) {
-        sortedSets
-                .add(name, -2, "5.0.0", "write fast", Pops.KEY_FLAGS)
+    private static void defineEnd(Family family, String name, String end, boolean highest) {
+        family.add(name, -2, "5.0.0", "write fast", Pops.KEY_FLAGS)
                 .doc("Removes and returns the members with the " + end + " scores.", "key [count]")
                 .runs(in -> pop(in, highest));
-        sortedSets
-                .add("b" + name, -3, "5.0.0", "write noscript blocking fast")
+        family.add("b" + name, -3, "5.0.0", "write noscript blocking fast")
                 .key(1, -2, 1, Pops.KEY_FLAGS)
                 .doc(
                         "Waits for a sorted set, and removes and returns the member with the " + end + " score.",
@@ -69,7 +65,7 @@ final class SortedSetPops {
 
     private static Reply popOrBlock(Invocation in, boolean highest) {
         long timeout = Pops.timeoutMillis(in, in.size() - 1);
-        return Pops.fromFirstOrBlock(in, Pops.keysBetween(in, 1, in.size() - 1), ValueType.SORTED_SET, timeout, key -> {
+        return Pops.fromFirstOrBlock(in, in.keys(1, in.size() - 1), ValueType.SORTED_SET, timeout, key -> {
             SortedSetValue set = existing(in, key);
             Scored popped = set.pop(1, highest).get(0);
             popped(in, key, set, highest);

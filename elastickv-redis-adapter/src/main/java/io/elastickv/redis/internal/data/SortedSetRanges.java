@@ -27,54 +27,50 @@ final class SortedSetRanges {
 
     private SortedSetRanges() {}
 
-    static void define(Family sortedSets) {
-        defineRead(sortedSets, "zrange", "1.2.0", null, false)
+    static void define(Family family) {
+        defineRead(family, "zrange", "1.2.0", null, false)
                 .doc("Returns the members in a range.", "key start stop" + OPTIONS + " [WITHSCORES]");
-        defineRead(sortedSets, "zrevrange", "1.2.0", SortedSetBounds.RANK, true)
+        defineRead(family, "zrevrange", "1.2.0", SortedSetBounds.RANK, true)
                 .doc("Returns the members between two positions, highest first.", "key start stop [WITHSCORES]");
-        defineRead(sortedSets, "zrangebyscore", "1.0.5", SortedSetBounds.SCORE, false)
+        defineRead(family, "zrangebyscore", "1.0.5", SortedSetBounds.SCORE, false)
                 .doc("Returns the members between two scores.", "key min max [WITHSCORES] [LIMIT offset count]");
-        defineRead(sortedSets, "zrevrangebyscore", "2.2.0", SortedSetBounds.SCORE, true)
+        defineRead(family, "zrevrangebyscore", "2.2.0", SortedSetBounds.SCORE, true)
                 .doc(
                         "Returns the members between two scores, highest first.",
                         "key max min [WITHSCORES] [LIMIT offset count]");
-        defineRead(sortedSets, "zrangebylex", "2.8.9", SortedSetBounds.LEX, false)
+        defineRead(family, "zrangebylex", "2.8.9", SortedSetBounds.LEX, false)
                 .doc("Returns the members between two strings.", "key min max [LIMIT offset count]");
-        defineRead(sortedSets, "zrevrangebylex", "2.8.9", SortedSetBounds.LEX, true)
+        defineRead(family, "zrevrangebylex", "2.8.9", SortedSetBounds.LEX, true)
                 .doc("Returns the members between two strings, highest first.", "key max min [LIMIT offset count]");
-        sortedSets
-                .add("zrangestore", -5, "6.2.0", "write denyoom", "OW update")
+        family.add("zrangestore", -5, "6.2.0", "write denyoom", "OW update")
                 .key(2, 0, 1, "RO access")
                 .doc("Stores the members in a range under another key.", "destination source min max" + OPTIONS)
                 .runs(SortedSetRanges::store);
-        sortedSets
-                .add("zcount", 4, "2.0.0", "readonly fast", "RO access")
+        family.add("zcount", 4, "2.0.0", "readonly fast", "RO access")
                 .complexity("O(log(N)) where N is the size of the sorted set.")
                 .doc("Counts the members between two scores.", "key min max")
                 .runs(in -> count(in, SortedSetBounds.SCORE));
-        sortedSets
-                .add("zlexcount", 4, "2.8.9", "readonly fast", "RO access")
+        family.add("zlexcount", 4, "2.8.9", "readonly fast", "RO access")
                 .complexity("O(log(N)) where N is the size of the sorted set.")
                 .doc("Counts the members between two strings.", "key min max")
                 .runs(in -> count(in, SortedSetBounds.LEX));
-        defineRemove(sortedSets, "zremrangebyrank", "2.0.0", SortedSetBounds.RANK)
+        defineRemove(family, "zremrangebyrank", "2.0.0", SortedSetBounds.RANK)
                 .doc("Removes the members between two positions.", "key start stop");
-        defineRemove(sortedSets, "zremrangebyscore", "1.2.0", SortedSetBounds.SCORE)
+        defineRemove(family, "zremrangebyscore", "1.2.0", SortedSetBounds.SCORE)
                 .doc("Removes the members between two scores.", "key min max");
-        defineRemove(sortedSets, "zremrangebylex", "2.8.9", SortedSetBounds.LEX)
+        defineRemove(family, "zremrangebylex", "2.8.9", SortedSetBounds.LEX)
                 .doc("Removes the members between two strings.", "key min max");
     }
 
     private static CommandSpec defineRead(
-            Family sortedSets, String name, String since, @Nullable SortedSetBounds bounds, boolean reverse) {
-        return sortedSets
-                .add(name, -4, since, "readonly", "RO access")
+            Family family, String name, String since, @Nullable SortedSetBounds bounds, boolean reverse) {
+        return family.add(name, -4, since, "readonly", "RO access")
                 .complexity(COMPLEXITY)
                 .runs(in -> read(in, parse(in, 1, bounds, reverse)));
     }
 
-    private static CommandSpec defineRemove(Family sortedSets, String name, String since, SortedSetBounds bounds) {
-        return sortedSets.add(name, 4, since, "write", "RW delete").runs(in -> remove(in, name, bounds));
+    private static CommandSpec defineRemove(Family family, String name, String since, SortedSetBounds bounds) {
+        return family.add(name, 4, since, "write", "RW delete").runs(in -> remove(in, name, bounds));
     }
 
     /**

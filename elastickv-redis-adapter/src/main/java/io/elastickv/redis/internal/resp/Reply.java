@@ -142,10 +142,7 @@ public sealed interface Reply {
 
     /** Returns a map reply from alternating names and values. */
     static Reply map(Object... namesAndValues) {
-        return new Dictionary(pairs(namesAndValues));
-    }
 
-    private static List<Reply> pairs(Object... namesAndValues) {
         List<Reply> items = new ArrayList<>(namesAndValues.length);
         for (Object item : namesAndValues) {
             if (item instanceof Reply reply) {
@@ -156,7 +153,7 @@ public sealed interface Reply {
                 items.add(bulk(item.toString()));
             }
         }
-        return items;
+        return new Dictionary(items);
     }
 
     /** Returns the approximate memory, in bytes, that this reply occupies. */

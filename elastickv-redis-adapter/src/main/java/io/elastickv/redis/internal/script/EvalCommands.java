@@ -6,7 +6,6 @@ import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
-import io.elastickv.redis.internal.command.Futures;
 import io.elastickv.redis.internal.command.Handler;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.command.Server;
@@ -55,12 +54,8 @@ final class EvalCommands {
                     .combinesIf(this::namesKnownScript)
                     .runs(in -> run(in, this::byDigest, readOnly));
         }
-        script.sub("load", 3)
-                .flags("noscript stale")
-                .categories("scripting")
-                .group("scripting")
-                .since("2.6.0")
-                .doc("Stores a Lua script for all nodes.", "script")
+        script.sub("load", 3, "2.6.0", "noscript stale", "Stores a Lua script for all nodes.")
+                .syntax("script")
                 .tips("request_policy:all_nodes response_policy:all_succeeded")
                 .alsoUses(in -> List.of(ScriptStore.loadedKey(ScriptEngine.sha1(in.raw(2)))))
                 .alone()
@@ -118,14 +113,9 @@ final class EvalCommands {
         return call -> {
             if (call.runner().supportsCollections()) {
                 handler.handle(call);
-                return;
+            } else {
+                call.forwardFailure(call.versions().whenVersionKnown().thenRun(() -> handler.handle(call)));
             }
-            CompletableFuture<?> handled = call.versions().whenVersionKnown().thenRun(() -> handler.handle(call));
-            Futures.whenDone(handled, (done, failure) -> {
-                if (failure != null) {
-                    call.fail(failure);
-                }
-            });
         };
     }
 

@@ -1,5 +1,6 @@
 package io.elastickv.redis.internal.script;
 
+import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
@@ -33,42 +34,30 @@ public final class ScriptCommands {
 
     private final ScriptStore store = new ScriptStore();
 
-    private ScriptCommands() {}
-
     /** Adds the commands to the table. */
-    public static void define(CommandTable table, Server server) {
-        new ScriptCommands().add(table, server);
-    }
-
-    private void add(CommandTable table, Server server) {
+    public void define(CommandTable table, Server server) {
         CommandSpec script = table.container("script", "scripting", "2.6.0", "Manages Lua scripts.");
-        sub(script, "exists", -3, "noscript", "Reports which scripts exist.", "sha1 [sha1 ...]")
+        script.sub("exists", -3, "2.6.0", "noscript", "Reports which scripts exist.")
+                .syntax("sha1 [sha1 ...]")
                 .tips("request_policy:all_shards response_policy:agg_logical_and")
                 .alone()
                 .does(call -> call.versions().handleWhenVersionLearned(call, this::exists));
-        sub(script, "flush", -2, "noscript", "Deletes all scripts.", "[ASYNC|SYNC]")
+        script.sub("flush", -2, "2.6.0", "noscript", "Deletes all scripts.")
+                .syntax("[ASYNC|SYNC]")
                 .tips("request_policy:all_nodes response_policy:all_succeeded")
                 .alone()
                 .does(call -> call.versions().handleWhenVersionLearned(call, this::flush));
-        sub(script, "kill", 2, "noscript allow_busy", "Fails: a script ends by itself at the time limit.", "")
+        script.sub("kill", 2, "2.6.0", "noscript allow_busy", "Fails: a script ends by itself at the time limit.")
                 .tips("request_policy:all_shards response_policy:one_succeeded")
                 .does(call -> call.reply(Reply.error("NOTBUSY No scripts in execution right now.")));
-        script.help("5.0.0", HELP).categories("scripting");
+        script.help("5.0.0", HELP);
         table.refuse("ERR SCRIPT DEBUG is not supported: debug the script on a Redis server", "script|debug");
         ServiceLoader.load(ScriptEngine.class, ScriptEngine.class.getClassLoader())
                 .findFirst()
                 .ifPresentOrElse(
                         engine -> new EvalCommands(server, engine, store).define(table, script),
                         () -> table.refuse(NO_ENGINE, "eval", "eval_ro", "evalsha", "evalsha_ro", "script|load"));
-    }
-
-    private static CommandSpec sub(
-            CommandSpec script, String name, int arity, String flags, String summary, String syntax) {
-        return script.sub(name, arity)
-                .flags(flags)
-                .categories("scripting")
-                .since("2.6.0")
-                .doc(summary, syntax);
+        script.subcommands().forEach(sub -> sub.categories("scripting"));
     }
 
     private void exists(Call call) {
@@ -82,10 +71,8 @@ public final class ScriptCommands {
             lookups.add(sha == null ? CompletableFuture.completedFuture(false) : store.exists(call.store(), sha));
         }
         call.reply(
-                CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new)),
-                done -> Reply.array(lookups.stream()
-                        .map(found -> Reply.integer(found.join()))
-                        .toList()));
+                Futures.all(lookups.stream()),
+                found -> Reply.array(found.stream().map(Reply::integer).toList()));
     }
 
     private void flush(Call call) {

@@ -63,7 +63,7 @@ final class Commands {
         new ExpiryCommands(server.config().clock()).define(table);
         TransactionCommands.define(table);
         UnsupportedCommands.define(table);
-        ScriptCommands.define(table, server);
+        new ScriptCommands().define(table, server);
         FunctionCommands.define(table);
         new PubSubCommands(server).define(table);
         new ScanCommands().define(table, new ScriptScans(server));

@@ -42,13 +42,8 @@ final class LingeringClose extends ChannelDuplexHandler {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        Future<?> limit = ctx.executor()
-                .schedule(
-                        () -> {
-                            ctx.close();
-                        },
-                        1,
-                        TimeUnit.SECONDS);
+        Runnable close = ctx::close;
+        Future<?> limit = ctx.executor().schedule(close, 1, TimeUnit.SECONDS);
         ctx.channel().closeFuture().addListener(closed -> limit.cancel(false));
     }
 

@@ -266,7 +266,6 @@ public final class RedisServer implements Server, AutoCloseable {
     }
 
     /** Returns the object that runs pipelined commands together, or null if commands are ordered only by key. */
-    /** Returns the object that runs consecutive commands together, or null if commands are ordered only by key. */
     @Nullable
     CommandUnits units() {
         return units;

@@ -94,30 +94,25 @@ final class StallDetector {
         }
         checkScheduled = true;
         List<Long> before = sent(ctx.channel());
-        ScheduledFuture<?> unused = ctx.executor()
-                .schedule(
-                        () -> {
-                            checkScheduled = false;
-                            if (!ctx.channel().isActive()
-                                    || !commands.full()
-                                    || ctx.channel().isWritable()) {
-                                return;
-                            }
-                            if (!sent(ctx.channel()).equals(before)) {
-                                scheduleCheck(ctx, commands);
-                                return;
-                            }
-                            LOG.warn(
-                                    "Redis client {} has not read its replies for {}, so its connection was"
-                                            + " closed. If the replies to a pipeline exceed {} bytes, read them"
-                                            + " while sending the pipeline, or increase maxUnreadBytes.",
-                                    ctx.channel().remoteAddress(),
-                                    server.config().readTimeout(),
-                                    server.config().maxUnreadBytes());
-                            ctx.close();
-                        },
-                        server.config().readTimeout().toMillis(),
-                        TimeUnit.MILLISECONDS);
+        Runnable check = () -> {
+            checkScheduled = false;
+            if (!ctx.channel().isActive() || !commands.full() || ctx.channel().isWritable()) {
+                return;
+            }
+            if (!sent(ctx.channel()).equals(before)) {
+                scheduleCheck(ctx, commands);
+                return;
+            }
+            LOG.warn(
+                    "Redis client {} has not read its replies for {}, so its connection was"
+                            + " closed. If the replies to a pipeline exceed {} bytes, read them"
+                            + " while sending the pipeline, or increase maxUnreadBytes.",
+                    ctx.channel().remoteAddress(),
+                    server.config().readTimeout(),
+                    server.config().maxUnreadBytes());
+            ctx.close();
+        };
+        ctx.executor().schedule(check, server.config().readTimeout().toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /**

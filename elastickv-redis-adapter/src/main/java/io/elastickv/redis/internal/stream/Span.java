@@ -11,25 +11,12 @@ import java.util.function.Function;
  * A view of consecutive entries of a tree, which are decoded when they are read. A span refers to positions, so it must
  * not be used after the tree has changed.
  */
-final class Span<T> implements Iterable<T> {
-
-    private final CountedTree tree;
-    private final long from;
-    private final long to;
-    private final boolean reverse;
-    private final Function<Entry, T> decoder;
+record Span<T>(CountedTree tree, long from, long to, boolean reverse, Function<Entry, T> decoder)
+        implements Iterable<T> {
 
     /** Creates a view of the positions from {@code from}, inclusive, to {@code to}, exclusive. */
     Span(CountedTree tree, long from, long to, Function<Entry, T> decoder) {
         this(tree, from, Math.max(from, to), false, decoder);
-    }
-
-    private Span(CountedTree tree, long from, long to, boolean reverse, Function<Entry, T> decoder) {
-        this.tree = tree;
-        this.from = from;
-        this.to = to;
-        this.reverse = reverse;
-        this.decoder = decoder;
     }
 
     long size() {

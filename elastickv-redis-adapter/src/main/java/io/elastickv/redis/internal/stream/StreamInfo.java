@@ -4,9 +4,9 @@ import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Invocation;
 import io.elastickv.redis.internal.data.ReplyBudget;
+import io.elastickv.redis.internal.resp.MapReply;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
-import java.util.ArrayList;
 import java.util.List;
 
 /** Implements {@code XINFO}. In every subcommand, the key is argument 2. */
@@ -57,25 +57,24 @@ final class StreamInfo {
         return new ReplyBudget()
                 .array(
                         group.consumers(),
-                        consumer -> new Properties()
+                        consumer -> new MapReply()
                                 .add("name", Reply.bulk(consumer.name()))
                                 .add("pending", group.pendingOf(consumer).size())
                                 .add("idle", Math.max(0, in.nowMillis() - consumer.seenMillis()))
-                                .reply());
+                                .toReply());
     }
 
     private static Reply summary(Group group) {
-        return new Properties()
+        MapReply properties = new MapReply()
                 .add("name", Reply.bulk(group.name()))
                 .add("consumers", group.consumers().size())
-                .add("pending", group.pending().size())
-                .addProgress(group)
-                .reply();
+                .add("pending", group.pending().size());
+        return addProgress(properties, group).toReply();
     }
 
     private static Reply describe(Invocation in) {
         Stream stream = stream(in);
-        Properties properties = new Properties()
+        MapReply properties = new MapReply()
                 .add("length", stream.size())
                 .add("radix-tree-keys", stream.blockCount())
                 .add("radix-tree-nodes", stream.blockCount() + 1)
@@ -89,14 +88,14 @@ final class StreamInfo {
                     .add("groups", Group.all(stream).size())
                     .add("first-entry", firstOrNull(entries))
                     .add("last-entry", firstOrNull(entries.reversed()))
-                    .reply();
+                    .toReply();
         }
         long count = fullCount(in);
         ReplyBudget budget = new ReplyBudget();
         return properties
                 .add("entries", budget.array(entries.limit(count), StreamEntry::reply))
                 .add("groups", budget.array(Group.all(stream), group -> details(group, count)))
-                .reply();
+                .toReply();
     }
 
     private static Reply firstOrNull(Span<StreamEntry> entries) {
@@ -115,23 +114,22 @@ final class StreamInfo {
     private static Reply details(Group group, long count) {
         ReplyBudget budget = new ReplyBudget();
         Span<Group.Pending> pending = group.pending();
-        return new Properties()
-                .add("name", Reply.bulk(group.name()))
-                .addProgress(group)
+        MapReply properties = new MapReply().add("name", Reply.bulk(group.name()));
+        return addProgress(properties, group)
                 .add("pel-count", pending.size())
                 .add("pending", budget.array(pending.limit(count), entry -> row(entry, true)))
                 .add("consumers", budget.array(group.consumers(), consumer -> details(group, consumer, count)))
-                .reply();
+                .toReply();
     }
 
     private static Reply details(Group group, Group.Consumer consumer, long count) {
         Span<Group.Pending> pending = group.pendingOf(consumer);
-        return new Properties()
+        return new MapReply()
                 .add("name", Reply.bulk(consumer.name()))
                 .add("seen-time", consumer.seenMillis())
                 .add("pel-count", pending.size())
                 .add("pending", new ReplyBudget().array(pending.limit(count), entry -> row(entry, false)))
-                .reply();
+                .toReply();
     }
 
     private static Reply row(Group.Pending pending, boolean withConsumer) {
@@ -143,31 +141,12 @@ final class StreamInfo {
                 : Reply.array(id, time, deliveries);
     }
 
-    /** Builds a map reply. */
-    private static final class Properties {
-
-        private final List<Reply> namesAndValues = new ArrayList<>();
-
-        Properties add(String name, Reply value) {
-            namesAndValues.add(Reply.bulk(name));
-            namesAndValues.add(value);
-            return this;
-        }
-
-        Properties add(String name, long value) {
-            return add(name, Reply.integer(value));
-        }
-
-        Properties addProgress(Group group) {
-            long read = group.entriesRead();
-            Long lag = group.lag();
-            return add("last-delivered-id", group.lastDelivered().reply())
-                    .add("entries-read", read == Stream.UNKNOWN ? Replies.NULL : Reply.integer(read))
-                    .add("lag", lag == null ? Replies.NULL : Reply.integer(lag));
-        }
-
-        Reply reply() {
-            return new Reply.Dictionary(namesAndValues);
-        }
+    private static MapReply addProgress(MapReply properties, Group group) {
+        long read = group.entriesRead();
+        Long lag = group.lag();
+        return properties
+                .add("last-delivered-id", group.lastDelivered().reply())
+                .add("entries-read", read == Stream.UNKNOWN ? Replies.NULL : Reply.integer(read))
+                .add("lag", lag == null ? Replies.NULL : Reply.integer(lag));
     }
 }

@@ -14,6 +14,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -139,7 +140,7 @@ public record Topology(
         List<Shard> shards = new ArrayList<>();
         Map<String, Node> followers = new LinkedHashMap<>();
         for (ShardInfo info : infos) {
-            Node master = known(nodes, master(info, addresses));
+            Node master = Objects.requireNonNull(nodes.get(master(info, addresses)));
             for (String replica : info.replicas()) {
                 Node node = nodes.get(replica);
                 if (node != null && !node.equals(master) && !isReplica(node, master)) {
@@ -156,7 +157,7 @@ public record Topology(
         }
         shards.sort(Comparator.comparingInt(shard -> shard.slots().get(0).first()));
         return new Topology(
-                known(nodes, selfName),
+                Objects.requireNonNull(nodes.get(selfName)),
                 List.copyOf(nodes.values()),
                 List.copyOf(followers.values()),
                 List.copyOf(shards),
@@ -173,14 +174,6 @@ public record Topology(
     private static Node following(Node node, Node master, String label) {
         return new Node(
                 node.name(), id(label), node.host(), node.port(), Optional.of(master.id()), List.of(), master.epoch());
-    }
-
-    private static Node known(Map<String, Node> nodes, String name) {
-        Node node = nodes.get(name);
-        if (node == null) {
-            throw new IllegalStateException("node " + name + ": not in the topology");
-        }
-        return node;
     }
 
     private static String master(ShardInfo shard, Map<String, Address> addresses) {

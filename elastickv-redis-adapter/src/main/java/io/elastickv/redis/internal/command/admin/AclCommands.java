@@ -14,6 +14,7 @@ import io.elastickv.redis.internal.command.Permissions;
 import io.elastickv.redis.internal.command.Server;
 import io.elastickv.redis.internal.command.syntax.Ascii;
 import io.elastickv.redis.internal.command.syntax.CommandException;
+import io.elastickv.redis.internal.resp.MapReply;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.io.UncheckedIOException;
@@ -70,36 +71,29 @@ public final class AclCommands {
                 "acl|save");
         table.refuse("ERR ACL LOG is not supported: see the node's log and INFO errorstats", "acl|log");
         CommandSpec acl = table.container("acl", "server", "6.0.0", "Inspects and reloads this adapter's users.");
-        sub(acl, "whoami", 2, FLAGS, "Returns this connection's user.", "")
+        acl.sub("whoami", 2, "6.0.0", FLAGS, "Returns this connection's user.")
                 .does(call -> call.reply(
                         bulk(Objects.requireNonNull(call.client().user()).name())));
-        sub(acl, "users", 2, ADMIN_FLAGS, "Lists the users' names.", "")
+        acl.sub("users", 2, "6.0.0", ADMIN_FLAGS, "Lists the users' names.")
                 .does(call -> call.reply(array(users.all().stream().map(User::name))));
-        sub(acl, "list", 2, ADMIN_FLAGS, "Lists the users in ACL file format.", "")
+        acl.sub("list", 2, "6.0.0", ADMIN_FLAGS, "Lists the users in ACL file format.")
                 .does(call -> call.reply(array(users.all().stream().map(User::line))));
-        sub(acl, "getuser", 3, ADMIN_FLAGS, "Returns a user's rules.", "username")
+        acl.sub("getuser", 3, "6.0.0", ADMIN_FLAGS, "Returns a user's rules.")
+                .syntax("username")
                 .does(this::getUser);
-        sub(acl, "cat", -2, FLAGS, "Lists the categories, or the commands of one.", "[categoryname]")
+        acl.sub("cat", -2, "6.0.0", FLAGS, "Lists the categories, or the commands of one.")
+                .syntax("[categoryname]")
                 .does(this::categories);
-        sub(
-                        acl,
-                        "dryrun",
-                        -4,
-                        ADMIN_FLAGS,
-                        "Checks whether a user may run a command.",
-                        "username command [arg [arg ...]]")
-                .since("7.0.0")
+        acl.sub("dryrun", -4, "7.0.0", ADMIN_FLAGS, "Checks whether a user may run a command.")
+                .syntax("username command [arg [arg ...]]")
                 .does(this::dryRun);
-        sub(acl, "genpass", -2, FLAGS, "Generates a random password.", "[bits]").does(this::generatePassword);
-        sub(acl, "load", 2, ADMIN_FLAGS, "Reloads this node's ACL file.", "")
+        acl.sub("genpass", -2, "6.0.0", FLAGS, "Generates a random password.")
+                .syntax("[bits]")
+                .does(this::generatePassword);
+        acl.sub("load", 2, "6.0.0", ADMIN_FLAGS, "Reloads this node's ACL file.")
                 .alone()
                 .does(this::load);
         acl.help("6.0.0", HELP);
-    }
-
-    private static CommandSpec sub(
-            CommandSpec acl, String name, int arity, String flags, String summary, String syntax) {
-        return acl.sub(name, arity).flags(flags).since("6.0.0").doc(summary, syntax);
     }
 
     private void getUser(Call call) {
@@ -108,19 +102,17 @@ public final class AclCommands {
             call.reply(Replies.NULL);
             return;
         }
-        call.reply(Reply.map(
-                "flags",
-                new Reply.Group(user.flags().stream().map(AclCommands::bulk).toList()),
-                "passwords",
-                array(user.hashes().stream()),
-                "commands",
-                bulk(user.commandRules()),
-                "keys",
-                bulk(user.keyRules()),
-                "channels",
-                bulk(user.channelRules()),
-                "selectors",
-                Replies.EMPTY_ARRAY));
+        call.reply(new MapReply()
+                .add(
+                        "flags",
+                        new Reply.Group(
+                                user.flags().stream().map(AclCommands::bulk).toList()))
+                .add("passwords", array(user.hashes().stream()))
+                .add("commands", bulk(user.commandRules()))
+                .add("keys", bulk(user.keyRules()))
+                .add("channels", bulk(user.channelRules()))
+                .add("selectors", Replies.EMPTY_ARRAY)
+                .toReply());
     }
 
     private void categories(Call call) {
@@ -132,8 +124,7 @@ public final class AclCommands {
         if (!Vocabulary.CATEGORIES.contains(category)) {
             throw new CommandException("ERR Unknown category '" + CommandTable.quoted(call.raw(2), 128) + "'");
         }
-        call.reply(array(table.commands().stream()
-                .flatMap(spec -> Stream.concat(Stream.of(spec), spec.subcommands().stream()))
+        call.reply(array(table.withSubcommands()
                 .filter(spec -> CommandDescriptions.categories(spec).contains("@" + category))
                 .map(CommandSpec::fullName)));
     }

@@ -55,7 +55,7 @@ public final class ClientCommands {
                 .syntax("connection-name")
                 .does(call -> {
                     checkName(call, 2, "Client names");
-                    call.client().name(new String(call.raw(2), ISO_8859_1));
+                    call.client().name(call.latin1(2));
                     call.reply(Replies.OK);
                 });
         client.sub("setinfo", 4, "7.2.0", FLAGS, "Sets the client library's name or version.")
@@ -205,7 +205,7 @@ public final class ClientCommands {
             throw new CommandException("ERR Unrecognized option '" + option + "'");
         }
         checkName(call, 3, option);
-        call.client().library(version, new String(call.raw(3), ISO_8859_1));
+        call.client().library(version, call.latin1(3));
         call.reply(Replies.OK);
     }
 

@@ -11,6 +11,7 @@ import io.elastickv.redis.internal.command.Server;
 import io.elastickv.redis.internal.command.ServerMode;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.memory.WorkMemory;
+import io.elastickv.redis.internal.resp.MapReply;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import io.elastickv.redis.internal.topology.Topology;
@@ -206,21 +207,15 @@ public final class ClusterCommands {
     }
 
     private Reply shardsNode(Topology.Node node, String role) {
-        return Reply.map(
-                "id",
-                node.id(),
-                server.tls() ? "tls-port" : "port",
-                node.port(),
-                "ip",
-                node.host(),
-                "endpoint",
-                node.host(),
-                "role",
-                role,
-                "replication-offset",
-                0,
-                "health",
-                "online");
+        return new MapReply()
+                .add("id", node.id())
+                .add(server.tls() ? "tls-port" : "port", node.port())
+                .add("ip", node.host())
+                .add("endpoint", node.host())
+                .add("role", role)
+                .add("replication-offset", 0)
+                .add("health", "online")
+                .toReply();
     }
 
     private String nodes(ClientState client) {
@@ -323,10 +318,7 @@ public final class ClusterCommands {
                         Long.MAX_VALUE,
                         server.timeout(),
                         memory -> call.store().slot((int) slot).keys(limit)),
-                keys -> {
-                    List<Reply> replies = new ArrayList<>(keys.size());
-                    keys.forEach(key -> replies.add(Reply.bulk(UnsafeBytes.array(key))));
-                    return Reply.array(replies);
-                });
+                keys -> Reply.array(
+                        keys.stream().map(UnsafeBytes::array).map(Reply::bulk).toList()));
     }
 }

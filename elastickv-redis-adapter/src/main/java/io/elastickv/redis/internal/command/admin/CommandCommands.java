@@ -15,9 +15,9 @@ import io.elastickv.redis.internal.glob.Glob;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@code COMMAND}, which describes the command table to clients. */
@@ -125,24 +125,17 @@ public final class CommandCommands {
         call.reply(Reply.array(replies));
     }
 
-    private static Reply infos(Collection<CommandSpec> specs) {
-        List<Reply> replies = new ArrayList<>();
-        specs.forEach(spec -> replies.add(CommandDescriptions.info(spec)));
-        return Reply.array(replies);
-    }
-
     private synchronized Reply allInfos() {
         if (allInfos == null) {
-            allInfos = infos(table.commands());
+            allInfos = Reply.array(
+                    table.commands().stream().map(CommandDescriptions::info).toList());
         }
         return allInfos;
     }
 
     private synchronized Reply allDocs() {
         if (allDocs == null) {
-            List<Reply> replies = new ArrayList<>();
-            table.commands().forEach(spec -> addDocs(replies, spec));
-            allDocs = new Reply.Dictionary(replies);
+            allDocs = CommandDescriptions.docs(table.commands());
         }
         return allDocs;
     }
@@ -153,19 +146,14 @@ public final class CommandCommands {
             call.reply(allDocs());
             return;
         }
-        List<Reply> replies = new ArrayList<>();
+        List<CommandSpec> specs = new ArrayList<>();
         for (int i = 2; i < call.size(); i++) {
             CommandSpec spec = named(call.raw(i));
             if (spec != null) {
-                addDocs(replies, spec);
+                specs.add(spec);
             }
         }
-        call.reply(new Reply.Dictionary(replies));
-    }
-
-    private static void addDocs(List<Reply> replies, CommandSpec spec) {
-        replies.add(Reply.bulk(spec.fullName()));
-        replies.add(CommandDescriptions.docs(spec));
+        call.reply(CommandDescriptions.docs(specs));
     }
 
     private void list(Call call) {
@@ -185,23 +173,9 @@ public final class CommandCommands {
         } else if (call.size() != 2) {
             throw CommandException.syntax();
         }
-        List<Reply> names = new ArrayList<>();
-        boolean subcommands = call.size() == 5;
-        for (CommandSpec spec : table.commands()) {
-            add(names, spec, wanted);
-            if (subcommands) {
-                for (CommandSpec sub : spec.subcommands()) {
-                    add(names, sub, wanted);
-                }
-            }
-        }
-        call.reply(Reply.array(names));
-    }
-
-    private static void add(List<Reply> names, CommandSpec spec, Predicate<CommandSpec> wanted) {
-        if (wanted.test(spec)) {
-            names.add(Reply.bulk(spec.fullName()));
-        }
+        Stream<CommandSpec> listed = call.size() == 5 ? table.withSubcommands() : table.commands().stream();
+        call.reply(Reply.array(
+                listed.filter(wanted).map(spec -> Reply.bulk(spec.fullName())).toList()));
     }
 
     private void keys(Call call, boolean withFlags) {

@@ -73,7 +73,7 @@ public final class ConfigCommands {
         config.sub("resetstat", 2, "2.0.0", FLAGS, "Sets the counters of INFO back to 0.")
                 .does(call -> {
                     server.statistics().reset();
-                    table.resetStatistics();
+                    table.withSubcommands().forEach(spec -> spec.statistics().reset());
                     call.reply(Replies.OK);
                 });
         config.sub("rewrite", 2, "2.8.0", FLAGS, "Always fails: there is no configuration file.")
@@ -158,7 +158,7 @@ public final class ConfigCommands {
         Map<String, String> present = parameters(call.client());
         Map<String, String> found = new LinkedHashMap<>();
         for (int i = 2; i < call.size(); i++) {
-            String asked = new String(call.raw(i), ISO_8859_1);
+            String asked = call.latin1(i);
             if (PATTERN.matcher(asked).find()) {
                 Glob pattern = ScanCommands.pattern(call.raw(i), true);
                 present.forEach((name, value) -> {
@@ -186,7 +186,7 @@ public final class ConfigCommands {
         Map<String, String> changes = new LinkedHashMap<>();
         for (int i = 2; i < call.size(); i += 2) {
             String name = Ascii.lower(call.raw(i));
-            String value = new String(call.raw(i + 1), ISO_8859_1);
+            String value = call.latin1(i + 1);
             String now = present.get(name);
             if (now == null) {
                 throw new CommandException("ERR Unknown option or number of arguments for CONFIG SET - '"

@@ -1,14 +1,11 @@
 package io.elastickv.redis.internal.command.admin;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.redis.internal.acl.Account;
 import io.elastickv.redis.internal.acl.User;
 import io.elastickv.redis.internal.acl.Users;
 import io.elastickv.redis.internal.command.Call;
 import io.elastickv.redis.internal.command.ClientState;
-import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Family;
 import io.elastickv.redis.internal.command.Futures;
@@ -19,6 +16,7 @@ import io.elastickv.redis.internal.command.UpgradeErrors;
 import io.elastickv.redis.internal.command.syntax.Arguments;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.command.syntax.Databases;
+import io.elastickv.redis.internal.resp.MapReply;
 import io.elastickv.redis.internal.resp.Replies;
 import io.elastickv.redis.internal.resp.Reply;
 
@@ -38,77 +36,67 @@ public final class ConnectionCommands {
     }
 
     public void define(CommandTable table) {
-        Family connection = new Family(table, "connection", "connection", "O(1)");
-        connection
-                .add("ping", -1, "1.0.0", "fast")
+        Family family = new Family(table, "connection", "connection", "O(1)");
+        family.add("ping", -1, "1.0.0", "fast")
                 .tips("request_policy:all_shards response_policy:all_succeeded")
                 .doc("Returns PONG or the given message.", "[message]")
                 .inScripts(ConnectionCommands::ping)
                 .does(call ->
                         call.reply(call.client().subscriber().isRestricted() ? subscriberPing(call) : ping(call)));
-        connection
-                .add("echo", 2, "1.0.0", "loading stale fast")
+        family.add("echo", 2, "1.0.0", "loading stale fast")
                 .doc("Sends its argument back.", "message")
                 .inScripts(in -> Reply.bulk(in.raw(1)))
                 .does(call -> call.reply(Reply.bulk(call.raw(1))));
-        connection
-                .add("hello", -1, "6.0.0", ENTRY_FLAGS)
+        family.add("hello", -1, "6.0.0", ENTRY_FLAGS)
                 .inTransactions(false)
                 .doc(
                         "Selects the protocol version and describes the server.",
                         "[protover [AUTH username password] [SETNAME clientname]]")
                 .does(this::hello);
-        connection
-                .add("auth", -2, "1.0.0", ENTRY_FLAGS)
+        family.add("auth", -2, "1.0.0", ENTRY_FLAGS)
                 .complexity("O(N) where N is the number of passwords defined for the user")
                 .doc("Authenticates the connection.", "[username] password")
                 .does(this::auth);
-        connection
-                .add("select", 2, "1.0.0", "loading stale fast")
+        family.add("select", 2, "1.0.0", "loading stale fast")
                 .doc("Selects one of the databases 0 to 15.", "index")
                 .inScripts(in -> {
                     in.select(Databases.index(in, 1));
                     return Replies.OK;
                 })
                 .does(ConnectionCommands::select);
-        connection
-                .add("quit", -1, "1.0.0", ENTRY_FLAGS)
+        family.add("quit", -1, "1.0.0", ENTRY_FLAGS)
                 .doc("Closes the connection after this reply.", "")
                 .does(call -> {
                     call.reply(Replies.OK);
                     call.client().closeAfterReplies();
                 });
-        connection
-                .add("reset", 1, "6.2.0", ENTRY_FLAGS)
+        family.add("reset", 1, "6.2.0", ENTRY_FLAGS)
                 .doc("Restores the state of a new connection.", "")
                 .does(call -> {
                     call.client().reset();
                     call.reply(Reply.simple("RESET"));
                 });
-        clusterMode(connection, "readonly", 1, "loading stale fast")
+        Family cluster = new Family(table, "cluster", "connection", "O(1)");
+        cluster.add("readonly", 1, "3.0.0", "loading stale fast")
                 .doc("Has no effect: reads are linearizable on every node anyway.", "")
                 .does(inCluster(call -> {
                     // Reads are linearizable on every node, so READONLY only changes a flag in CLIENT LIST.
                     call.client().flag('r', true);
                     call.reply(Replies.OK);
                 }));
-        clusterMode(connection, "readwrite", 1, "loading stale fast")
+        cluster.add("readwrite", 1, "3.0.0", "loading stale fast")
                 .doc("Reverts READONLY.", "")
                 .does(inCluster(call -> {
                     call.client().flag('r', false);
                     call.reply(Replies.OK);
                 }));
-        clusterMode(connection, "asking", 1, "fast")
+        cluster.add("asking", 1, "3.0.0", "fast")
                 .doc("Has no effect: clients are never redirected.", "")
                 .does(inCluster(call -> call.reply(Replies.OK)));
     }
 
     private Handler inCluster(Handler handler) {
         return server.config().mode() == ServerMode.STANDALONE ? ServerMode.NO_CLUSTER : handler;
-    }
-
-    private static CommandSpec clusterMode(Family connection, String name, int arity, String flags) {
-        return connection.add(name, arity, "3.0.0", flags).group("cluster");
     }
 
     private static Reply ping(Arguments call) {
@@ -204,25 +192,19 @@ public final class ConnectionCommands {
                             + " RESP protocol version at the same time");
         }
         if (name > 0) {
-            client.name(new String(call.raw(name), ISO_8859_1));
+            client.name(call.latin1(name));
         }
         if (version > 0) {
             client.resp3(version == 3);
         }
-        call.reply(Reply.map(
-                "server",
-                "redis",
-                "version",
-                REDIS_VERSION,
-                "proto",
-                client.resp3() ? 3 : 2,
-                "id",
-                client.id(),
-                "mode",
-                server.config().mode().redisName(),
-                "role",
-                "master",
-                "modules",
-                Replies.EMPTY_ARRAY));
+        call.reply(new MapReply()
+                .add("server", "redis")
+                .add("version", REDIS_VERSION)
+                .add("proto", client.resp3() ? 3 : 2)
+                .add("id", client.id())
+                .add("mode", server.config().mode().redisName())
+                .add("role", "master")
+                .add("modules", Replies.EMPTY_ARRAY)
+                .toReply());
     }
 }

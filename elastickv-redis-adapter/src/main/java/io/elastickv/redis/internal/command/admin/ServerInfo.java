@@ -23,20 +23,20 @@ import java.util.concurrent.TimeUnit;
  */
 final class ServerInfo {
 
-    private static final List<String> SECTIONS = List.of(
-            "server",
-            "clients",
-            "memory",
-            "persistence",
-            "stats",
-            "replication",
-            "cpu",
-            "modules",
-            "commandstats",
-            "errorstats",
-            "latencystats",
-            "cluster",
-            "keyspace");
+    private static final List<String> HEADINGS = List.of(
+            "Server",
+            "Clients",
+            "Memory",
+            "Persistence",
+            "Stats",
+            "Replication",
+            "CPU",
+            "Modules",
+            "Commandstats",
+            "Errorstats",
+            "Latencystats",
+            "Cluster",
+            "Keyspace");
 
     /** The sections that are included only on request. */
     private static final Set<String> EXTRA = Set.of("commandstats", "latencystats");
@@ -67,11 +67,13 @@ final class ServerInfo {
      */
     String text(List<String> sections, List<Long> keys) {
         StringBuilder text = new StringBuilder();
-        for (String section : SECTIONS) {
+        for (String heading : HEADINGS) {
+            String section = heading.toLowerCase(Locale.ROOT);
             if (wants(sections, section)) {
                 if (!text.isEmpty()) {
                     text.append("\r\n");
                 }
+                text.append("# ").append(heading).append("\r\n");
                 section(text, section, keys);
             }
         }
@@ -87,25 +89,13 @@ final class ServerInfo {
             case "stats" -> stats(text);
             case "replication" -> replication(text);
             case "cpu" -> cpu(text);
-            case "cluster" -> {
-                heading(text, "Cluster");
-                field(text, "cluster_enabled", server.config().mode() == ServerMode.STANDALONE ? 0 : 1);
-            }
-            case "commandstats" -> {
-                heading(text, "Commandstats");
-                for (CommandSpec spec : table.commands()) {
-                    command(text, spec);
-                    spec.subcommands().forEach(sub -> command(text, sub));
-                }
-            }
-            case "errorstats" -> {
-                heading(text, "Errorstats");
+            case "cluster" -> field(text, "cluster_enabled", server.config().mode() == ServerMode.STANDALONE ? 0 : 1);
+            case "commandstats" -> table.withSubcommands().forEach(spec -> command(text, spec));
+            case "errorstats" ->
                 server.statistics()
                         .errors()
                         .forEach((code, count) -> field(text, "errorstat_" + code, "count=" + count));
-            }
             case "keyspace" -> {
-                heading(text, "Keyspace");
                 for (int index = 0; index < keys.size(); index++) {
                     if (keys.get(index) > 0) {
                         // Clients expect several values. The keys with an expiry are not counted, and hash fields never
@@ -114,12 +104,8 @@ final class ServerInfo {
                     }
                 }
             }
-            default -> heading(text, section.substring(0, 1).toUpperCase(Locale.ROOT) + section.substring(1));
+            default -> {} // The other sections have no fields.
         }
-    }
-
-    private static void heading(StringBuilder text, String heading) {
-        text.append("# ").append(heading).append("\r\n");
     }
 
     private static void field(StringBuilder text, String name, Object value) {
@@ -140,7 +126,6 @@ final class ServerInfo {
 
     private void serverSection(StringBuilder text) {
         long uptime = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
-        heading(text, "Server");
         field(text, "redis_version", ConnectionCommands.REDIS_VERSION);
         field(text, "redis_mode", server.config().mode().redisName());
         field(text, "server_name", "elastickv");
@@ -161,7 +146,6 @@ final class ServerInfo {
     }
 
     private void clients(StringBuilder text) {
-        heading(text, "Clients");
         field(text, "connected_clients", server.clients().size());
         field(text, "maxclients", server.config().maxClients());
         field(text, "blocked_clients", server.blockedClients(false));
@@ -171,7 +155,6 @@ final class ServerInfo {
 
     /** Appends the memory section. For a node that stores no data, the used memory is that of the heap. */
     private void memory(StringBuilder text) {
-        heading(text, "Memory");
         MemoryInfo data = server.dataMemory().orElse(null);
         if (data == null) {
             Runtime runtime = Runtime.getRuntime();
@@ -203,7 +186,6 @@ final class ServerInfo {
 
     /** Appends the fields that clients poll to learn whether the server is busy with its files. */
     private static void persistence(StringBuilder text) {
-        heading(text, "Persistence");
         field(text, "loading", 0);
         field(text, "async_loading", 0);
         field(text, "rdb_bgsave_in_progress", 0);
@@ -213,7 +195,6 @@ final class ServerInfo {
 
     private void stats(StringBuilder text) {
         Statistics statistics = server.statistics();
-        heading(text, "Stats");
         field(text, "total_connections_received", statistics.connections.sum());
         field(text, "total_commands_processed", statistics.commands.sum());
         field(text, "total_net_input_bytes", statistics.bytesIn.sum());
@@ -234,7 +215,6 @@ final class ServerInfo {
      * replicas.
      */
     private void replication(StringBuilder text) {
-        heading(text, "Replication");
         field(text, "role", "master");
         field(text, "connected_slaves", 0);
         field(text, "master_failover_state", "no-failover");
@@ -247,7 +227,6 @@ final class ServerInfo {
      * reported as user time.
      */
     private static void cpu(StringBuilder text) {
-        heading(text, "CPU");
         if (ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
                 && system.getProcessCpuTime() >= 0) {
             field(text, "used_cpu_user", seconds(system.getProcessCpuTime()));

@@ -154,8 +154,7 @@ public final class ExpiryCommands {
             } else if (call.is(i, "lt")) {
                 lt = true;
             } else {
-                throw new CommandException("ERR Unsupported option "
-                        + new String(call.raw(i), java.nio.charset.StandardCharsets.ISO_8859_1));
+                throw new CommandException("ERR Unsupported option " + call.latin1(i));
             }
         }
         if (nx && (xx || gt || lt)) {

@@ -121,10 +121,7 @@ public final class KeyCommands {
     }
 
     private static void deleteSeveral(Call call) {
-        Set<Bytes> keys = new LinkedHashSet<>();
-        for (int i = 1; i < call.size(); i++) {
-            keys.add(call.key(i));
-        }
+        Set<Bytes> keys = new LinkedHashSet<>(call.keys(1, call.size()));
         int slot = KeySlot.of(call.raw(1));
         if (fitsTransaction(call) && keys.stream().anyMatch(key -> KeySlot.of(key) != slot)) {
             call.runAtLeader(); // A plain deletion is atomic only within one slot.

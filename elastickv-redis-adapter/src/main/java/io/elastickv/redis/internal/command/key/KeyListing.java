@@ -6,8 +6,8 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
 import io.elastickv.embedded.internal.collection.HeapLimits;
+import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.redis.internal.command.Call;
-import io.elastickv.redis.internal.command.Futures;
 import io.elastickv.redis.internal.command.syntax.CommandException;
 import io.elastickv.redis.internal.command.syntax.Databases;
 import io.elastickv.redis.internal.glob.Glob;
@@ -92,11 +92,7 @@ final class KeyListing {
         CompletableFuture<?> step = memory.whenAdded(more)
                 .thenCompose(room -> listed.page(call.database(), cursor, limit))
                 .thenCompose(page -> addOfType(matching(page), 0).thenRun(() -> pageEnded(page, limit)));
-        Futures.whenDone(step.thenApply(done -> true), (done, failure) -> {
-            if (failure != null) {
-                end.completeExceptionally(failure);
-            }
-        });
+        Futures.consume(step, done -> {}, end::completeExceptionally);
     }
 
     private void pageEnded(ScanPage page, int limit) {
@@ -139,9 +135,7 @@ final class KeyListing {
             return CompletableFuture.completedFuture(true);
         }
         List<byte[]> part = keys.subList(from, Math.min(keys.size(), from + FAN_OUT));
-        return ScanCommands.all(part.stream()
-                        .map(key -> call.attempt(new byte[][] {TYPE, key}, null))
-                        .toList())
+        return Futures.all(part.stream().map(key -> call.attempt(new byte[][] {TYPE, key}, null)))
                 .thenCompose(types -> {
                     for (int i = 0; i < part.size(); i++) {
                         if (types.get(i) instanceof Reply.Failure failure) {

@@ -3,6 +3,7 @@ package io.elastickv.redis.internal.command.key;
 import io.elastickv.api.ScanCursor;
 import io.elastickv.api.ScanPage;
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.shared.SlotScans;
 import io.elastickv.redis.internal.command.Server;
 import io.elastickv.redis.internal.command.ServerMode;
@@ -57,6 +58,6 @@ public final class ListedKeys {
         for (int index = 1; index < Databases.COUNT && server.runner().supportsCollections(); index++) {
             sizes.add(size(index));
         }
-        return ScanCommands.all(sizes);
+        return Futures.all(sizes.stream());
     }
 }

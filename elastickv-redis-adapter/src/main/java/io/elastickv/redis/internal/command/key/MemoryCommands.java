@@ -32,13 +32,11 @@ public final class MemoryCommands {
                 "memory|purge",
                 "memory|stats");
         CommandSpec memory = table.container("memory", "server", "4.0.0", "Reports the size of keys.");
-        memory.sub("usage", -3)
-                .flags("readonly")
+        memory.sub("usage", -3, "4.0.0", "readonly", "Estimates the stored bytes of a key and its value.")
+                .syntax("key [SAMPLES count]")
                 .categories("read")
                 .key(2, 0, 1, "RO")
-                .since("4.0.0")
                 .complexity("O(N) where N is the number of samples.")
-                .doc("Estimates the stored bytes of a key and its value.", "key [SAMPLES count]")
                 .runs(MemoryCommands::usage);
         memory.help("4.0.0", HELP);
     }

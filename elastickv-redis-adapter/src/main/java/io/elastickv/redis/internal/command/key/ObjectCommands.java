@@ -62,13 +62,11 @@ public final class ObjectCommands {
             "    <key>.");
 
     private static CommandSpec sub(CommandSpec object, String name, String since, String summary) {
-        return object.sub(name, 3)
-                .flags("readonly")
+        return object.sub(name, 3, since, "readonly", summary)
+                .syntax("key")
                 .categories("keyspace read")
                 .key(2, 0, 1, "RO")
-                .tips("nondeterministic_output")
-                .since(since)
-                .doc(summary, "key");
+                .tips("nondeterministic_output");
     }
 
     private static Reply ifPresent(Invocation in, BiFunction<Bytes, ValueType, Reply> toReply) {

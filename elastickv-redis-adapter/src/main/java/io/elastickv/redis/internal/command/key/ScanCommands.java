@@ -178,11 +178,6 @@ public final class ScanCommands {
                 : runner.internals().scan(Databases.space(database), cursor, limit);
     }
 
-    static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> futures) {
-        return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
-                .thenApply(done -> futures.stream().map(CompletableFuture::join).toList());
-    }
-
     private void scan(Call call) {
         Optional<ScanCursor> cursor = cursor(call.raw(1));
         Options options = Options.of(call);

@@ -155,11 +155,7 @@ public final class StringCommands {
                     replyWith(call, key, found);
                     return true;
                 }));
-        Futures.whenDone(replied, (done, failure) -> {
-            if (failure != null) {
-                call.fail(failure);
-            }
-        });
+        call.forwardFailure(replied);
     }
 
     private static void replyWith(Call call, Bytes key, Optional<VersionedValue> found) {
@@ -277,10 +273,7 @@ public final class StringCommands {
      * version to compare, the command runs in a transaction without a second read.
      */
     private static void mGetDirectly(Call call) {
-        List<Bytes> keys = new ArrayList<>(call.size() - 1);
-        for (int i = 1; i < call.size(); i++) {
-            keys.add(call.key(i));
-        }
+        List<Bytes> keys = call.keys(1, call.size());
         Set<Bytes> distinct = new LinkedHashSet<>(keys);
         call.reply(getAll(call, distinct).thenCompose(first -> {
             long pagedBytes = keys.stream()

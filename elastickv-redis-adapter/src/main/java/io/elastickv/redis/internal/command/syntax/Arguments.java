@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
+import java.util.ArrayList;
+import java.util.List;
 
 /** The arguments of a Redis command, and the database in which the command runs. */
 public abstract class Arguments {
@@ -140,5 +142,14 @@ public abstract class Arguments {
             throw new CommandException(error);
         }
         return value[0];
+    }
+
+    /** Returns the store keys for the arguments from {@code from}, inclusive, to {@code to}, exclusive. */
+    public final List<Bytes> keys(int from, int to) {
+        List<Bytes> keys = new ArrayList<>(to - from);
+        for (int i = from; i < to; i++) {
+            keys.add(key(i));
+        }
+        return keys;
     }
 }
