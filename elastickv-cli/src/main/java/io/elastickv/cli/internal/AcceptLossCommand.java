@@ -1,7 +1,6 @@
 package io.elastickv.cli.internal;
 
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** Lets a cluster of disposable nodes continue from its best remaining copy. */
 @Command(
@@ -9,16 +8,12 @@ import picocli.CommandLine.Mixin;
         description = "Lets a cluster of disposable nodes continue after the loss of a majority or of all instances."
                 + " The cluster continues from the surviving replicas, or from the newest backup. Acknowledged writes"
                 + " may be lost permanently. Pass the address of a running instance as --seeds.")
-final class AcceptLossCommand extends Subcommand {
-
-    @Mixin
-    private Waiting waiting = new Waiting();
+final class AcceptLossCommand extends WaitingCommand {
 
     @Override
     public Integer call() {
         // session().admin() would wait for a cluster, but after the loss of all instances there is none.
-        String loss = session().node().admin().acceptLoss(waiting.atMost());
-        output().result(Json.of("loss", loss), loss, "accepted. The cluster continues within about half a minute");
-        return ExitCode.OK;
+        String loss = session().node().admin().acceptLoss(maxWait());
+        return succeed(Json.of("loss", loss), loss, "accepted. The cluster continues within about half a minute");
     }
 }

@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -24,69 +23,52 @@ final class BackupCommands {
                 (int) (progress.fraction() * 100) + "%, " + progress.entries() + " entries");
     }
 
-    /** The {@code --within} option, which limits the duration of an export or import. */
-    private static final class Within {
+    /** The arguments that export and import share. */
+    private abstract static class Transfer extends Subcommand {
+        @Parameters(index = "0", paramLabel = "FILE")
+        Path file = Path.of("");
 
         @Option(
                 names = "--within",
                 paramLabel = "DURATION",
                 defaultValue = "1h",
                 description = "The time limit for the command, such as 30s or 1h. Default: ${DEFAULT-VALUE}")
-        private Duration duration = Duration.ofHours(1);
+        Duration within = Duration.ofHours(1);
     }
 
     @Command(
             name = "export",
             description = "Writes a consistent snapshot of the whole cluster to a new file on this machine.")
-    static final class Export extends Subcommand {
-
-        @Parameters(index = "0", paramLabel = "FILE")
-        private Path file = Path.of("");
-
-        @Mixin
-        private Within within = new Within();
+    static final class Export extends Transfer {
 
         @Override
         public Integer call() {
-            BackupInfo info = session().backups().exportTo(file, within.duration, progress(session()));
-            output().result(
-                            info,
-                            "exported " + info.entries() + " entries of " + info.shards() + " shards, " + info.bytes()
-                                    + " bytes, as of " + info.takenAt());
-            return ExitCode.OK;
+            BackupInfo info = session().backups().exportTo(file, within, progress(session()));
+            return succeed(
+                    info,
+                    "exported " + info.entries() + " entries of " + info.shards() + " shards, " + info.bytes()
+                            + " bytes, as of " + info.takenAt());
         }
     }
 
     @Command(
             name = "import",
             description = "Verifies a backup and writes its keys to the cluster. Expired keys are skipped.")
-    static final class Import extends Subcommand {
-
-        @Parameters(index = "0", paramLabel = "FILE")
-        private Path file = Path.of("");
+    static final class Import extends Transfer {
 
         @Option(
                 names = "--over-existing",
                 description = "Overwrites keys that already exist. Without this option, the cluster must be empty.")
         private boolean overExisting;
 
-        @Mixin
-        private Within within = new Within();
-
         @Override
         public Integer call() {
-            ImportResult result = session()
-                    .backups()
-                    .importFrom(
-                            file,
-                            overExisting ? ImportMode.OVER_EXISTING : ImportMode.INTO_EMPTY,
-                            within.duration,
-                            progress(session()));
-            output().result(
-                            result,
-                            "imported " + result.restored() + " entries as of "
-                                    + result.backup().takenAt() + ", " + result.expired() + " had expired");
-            return ExitCode.OK;
+            ImportMode mode = overExisting ? ImportMode.OVER_EXISTING : ImportMode.INTO_EMPTY;
+            ImportResult result = session().backups().importFrom(file, mode, within, progress(session()));
+            return succeed(
+                    result,
+                    "imported " + result.restored() + " entries as of "
+                            + result.backup().takenAt() + ", " + result.expired() + " had expired");
         }
     }
 }

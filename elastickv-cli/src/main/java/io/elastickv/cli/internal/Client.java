@@ -80,7 +80,8 @@ public final class Client implements Callable<Integer> {
 
     private Client(InputStream in, PrintStream out, PrintStream err) {
         this.in = in;
-        session = new ToolSession(this::settings, out, err);
+        session = new ToolSession(
+                () -> new ToolSession.Settings(seeds, timeout, host, security, engine.choice()), out, err);
     }
 
     /**
@@ -118,10 +119,6 @@ public final class Client implements Callable<Integer> {
             }
             return line.execute(expanded);
         }
-    }
-
-    private ToolSession.Settings settings() {
-        return new ToolSession.Settings(seeds, timeout, host, security, engine.choice());
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.elastickv.api.ReadConsistency;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -60,15 +61,8 @@ public final class ClientArguments {
     }
 
     public static boolean startsWith(Bytes key, byte[] start) {
-        if (key.length() < start.length) {
-            return false;
-        }
-        for (int i = 0; i < start.length; i++) {
-            if (key.byteAt(i) != start[i]) {
-                return false;
-            }
-        }
-        return true;
+        int length = start.length;
+        return key.length() >= length && Arrays.equals(key.toByteArray(), 0, length, start, 0, length);
     }
 
     /**

@@ -152,8 +152,7 @@ public final class ClientCommands {
                     .store()
                     .put(Bytes.utf8(key), bytes, expiry == null ? options : options.expireAfter(expiry))
                     .version();
-            output().result(Json.of("version", version), "version " + version);
-            return ExitCode.OK;
+            return succeed(Json.of("version", version), "version " + version);
         }
 
         private Bytes bytes() {
@@ -223,8 +222,7 @@ public final class ClientCommands {
             if (!session().store().delete(Bytes.utf8(key))) {
                 return notFound(session());
             }
-            output().result(Json.of("deleted", true), "deleted");
-            return ExitCode.OK;
+            return succeed(Json.of("deleted", true), "deleted");
         }
     }
 
@@ -236,7 +234,6 @@ public final class ClientCommands {
         @Option(
                 names = "--limit",
                 paramLabel = "N",
-                defaultValue = "1000",
                 description = "The maximum number of keys to print. Default: ${DEFAULT-VALUE}")
         private long limit = 1_000;
 
@@ -296,17 +293,16 @@ public final class ClientCommands {
             ClusterView cluster = session().cluster();
             KeyLocation location = cluster.explain(Bytes.utf8(key));
             List<String> replicas = cluster.shardOfSlot(location.slot()).replicas();
-            output().result(
-                            Json.of("slot", location.slot())
-                                    .and("shard", location.shard())
-                                    .and("leader", location.leader())
-                                    .and("epoch", location.epoch())
-                                    .and("replicas", replicas),
-                            "slot " + location.slot() + ", shard " + location.shard() + ", leader "
-                                    + location.leader().orElse("unknown") + ", epoch " + location.epoch()
-                                    + ", replicas "
-                                    + String.join(" ", replicas));
-            return ExitCode.OK;
+            return succeed(
+                    Json.of("slot", location.slot())
+                            .and("shard", location.shard())
+                            .and("leader", location.leader())
+                            .and("epoch", location.epoch())
+                            .and("replicas", replicas),
+                    "slot " + location.slot() + ", shard " + location.shard() + ", leader "
+                            + location.leader().orElse("unknown") + ", epoch " + location.epoch()
+                            + ", replicas "
+                            + String.join(" ", replicas));
         }
     }
 }

@@ -54,7 +54,6 @@ final class CopyRedisCommand extends Subcommand {
     @Option(
             names = "--match",
             paramLabel = "PATTERN",
-            defaultValue = "*",
             description = "Copies only the keys that match a pattern such as 'session:*'.")
     private String pattern = "*";
 
@@ -66,7 +65,6 @@ final class CopyRedisCommand extends Subcommand {
     @Option(
             names = "--threads",
             paramLabel = "N",
-            defaultValue = "16",
             description = "The number of keys that are copied at the same time. Default: ${DEFAULT-VALUE}")
     private int threads = 16;
 

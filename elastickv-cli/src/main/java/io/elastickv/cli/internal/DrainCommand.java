@@ -10,7 +10,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -19,7 +18,7 @@ import picocli.CommandLine.Parameters;
         name = "drain",
         description = "Moves all leaderships and then all replicas off a member, and waits until the member can"
                 + " be stopped.")
-final class DrainCommand extends Subcommand {
+final class DrainCommand extends WaitingCommand {
 
     @Parameters(index = "0", paramLabel = "NODE")
     private String node = "";
@@ -29,15 +28,11 @@ final class DrainCommand extends Subcommand {
             description = "Cancels a drain that is in progress, so that the member stays in the cluster.")
     private boolean cancel;
 
-    @Mixin
-    private Waiting waiting = new Waiting();
-
     @Override
     public Integer call() throws InterruptedException {
         if (cancel) {
-            session().admin().cancelDrain(node, waiting.atMost());
-            output().result(Json.of("node", node).and("drained", false), "node " + node + " stays");
-            return ExitCode.OK;
+            session().admin().cancelDrain(node, maxWait());
+            return succeed(Json.of("node", node).and("drained", false), "node " + node + " stays");
         }
         ClusterAdmin admin = session().admin();
         ClusterView cluster = session().node().cluster();
@@ -47,16 +42,15 @@ final class DrainCommand extends Subcommand {
         try {
             Future<?> unused =
                     timer.scheduleWithFixedDelay(() -> report(cluster, progress), 500, 500, TimeUnit.MILLISECONDS);
-            admin.drainNode(node, waiting.atMost());
+            admin.drainNode(node, maxWait());
         } finally {
             // Wait for the progress timer to stop, so that no progress line is printed after the result.
             timer.shutdown();
             timer.awaitTermination(1, TimeUnit.MINUTES);
         }
-        output().result(
-                        Json.of("node", node).and("drained", true),
-                        "node " + node + " has no replica any more and may be stopped");
-        return ExitCode.OK;
+        return succeed(
+                Json.of("node", node).and("drained", true),
+                "node " + node + " has no replica any more and may be stopped");
     }
 
     private void report(ClusterView cluster, ProgressLines progress) {

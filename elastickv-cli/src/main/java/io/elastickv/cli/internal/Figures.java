@@ -74,7 +74,7 @@ public final class Figures {
             OperationInfo operation = operations.get(i);
             String state = word(operation.outcome());
             table.row(
-                    Long.toString(operation.id()),
+                    operation.id(),
                     duration(Duration.between(operation.started(), now)),
                     duration(operation.duration(now)),
                     operation.note().isEmpty() ? state : state + " (" + operation.note() + ")",

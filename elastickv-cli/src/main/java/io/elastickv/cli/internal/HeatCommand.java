@@ -41,7 +41,6 @@ final class HeatCommand extends Subcommand {
     @Option(
             names = "--columns",
             paramLabel = "N",
-            defaultValue = "64",
             description = "The number of columns into which the 16384 slots are grouped, up to 512. Default: "
                     + "${DEFAULT-VALUE}")
     private int columns = 64;

@@ -2,6 +2,7 @@ package io.elastickv.cli.internal;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -31,10 +32,6 @@ public final class HeatHistory {
         return row;
     }
 
-    public int columns() {
-        return columns;
-    }
-
     /** Returns the rows in the order in which they were added. */
     public List<Row> rows() {
         return rows;
@@ -42,13 +39,7 @@ public final class HeatHistory {
 
     /** Returns the highest load of any column in any row. */
     public double most() {
-        double most = 0;
-        for (Row row : rows) {
-            for (double load : row.loads()) {
-                most = Math.max(most, load);
-            }
-        }
-        return most;
+        return rows.stream().flatMapToDouble(row -> Arrays.stream(row.loads())).reduce(0, Math::max);
     }
 
     /**

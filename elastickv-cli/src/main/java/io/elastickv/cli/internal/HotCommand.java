@@ -22,7 +22,6 @@ final class HotCommand extends Subcommand {
     @Option(
             names = "--limit",
             paramLabel = "N",
-            defaultValue = "5",
             description = "The maximum number of shards to print. Default: ${DEFAULT-VALUE}")
     private int limit = 5;
 
@@ -42,7 +41,7 @@ final class HotCommand extends Subcommand {
                 new TextTable("SHARD", "SLOTS", "LEADER", "SHARE", "OPS/S", "READS/S", "WRITES/S", "HOT KEYS");
         for (ShardLoadInfo shard : hottest) {
             table.row(
-                    Integer.toString(shard.shard()),
+                    shard.shard(),
                     Figures.slots(shard.slots()),
                     shard.leader().orElse("none"),
                     Math.round(100 * shard.opsPerSecond() / total) + "%",
@@ -51,9 +50,8 @@ final class HotCommand extends Subcommand {
                     Figures.count(shard.writesPerSecond()),
                     StatusCommand.hotKeys(shard));
         }
-        output().result(
-                        Json.of("opsPerSecond", total).and("shards", hottest),
-                        hottest.isEmpty() ? "all shards are idle" : table);
-        return ExitCode.OK;
+        return succeed(
+                Json.of("opsPerSecond", total).and("shards", hottest),
+                hottest.isEmpty() ? "all shards are idle" : table);
     }
 }

@@ -29,13 +29,9 @@ final class InventoryCommands {
             List<MapInfo> maps = session().admin().maps(session().timeout());
             TextTable table = new TextTable("MAP", "ENTRIES", "SIZE");
             for (MapInfo map : maps) {
-                table.row(
-                        map.name(),
-                        Long.toString(map.entries()),
-                        (map.estimated() ? "~" : "") + Figures.bytes(map.bytes()));
+                table.row(map.name(), map.entries(), (map.estimated() ? "~" : "") + Figures.bytes(map.bytes()));
             }
-            output().result(Json.of("maps", maps), maps.isEmpty() ? "no map has entries" : table);
-            return ExitCode.OK;
+            return succeed(Json.of("maps", maps), maps.isEmpty() ? "no map has entries" : table);
         }
     }
 
@@ -61,16 +57,15 @@ final class InventoryCommands {
                 table.row(
                         Figures.word(collection.kind()),
                         collection.name(),
-                        Long.toString(collection.size()),
+                        collection.size(),
                         messages(collection, DistributedQueue.Counts::ready),
                         messages(collection, DistributedQueue.Counts::delayed),
                         messages(collection, DistributedQueue.Counts::inFlight),
                         messages(collection, DistributedQueue.Counts::deadLetters));
             }
-            output().result(
-                            Json.of("collections", collections),
-                            collections.isEmpty() ? "there are no queues, sets or topics" : table);
-            return ExitCode.OK;
+            return succeed(
+                    Json.of("collections", collections),
+                    collections.isEmpty() ? "there are no queues, sets or topics" : table);
         }
 
         private static String messages(CollectionInfo collection, ToLongFunction<DistributedQueue.Counts> state) {
@@ -105,8 +100,7 @@ final class InventoryCommands {
                         Figures.bytes(watch.historyBytes()),
                         subscribers.isEmpty() ? "none" : subscribers);
             }
-            output().result(Json.of("watches", watches), watches.isEmpty() ? "nothing is watched" : table);
-            return ExitCode.OK;
+            return succeed(Json.of("watches", watches), watches.isEmpty() ? "nothing is watched" : table);
         }
     }
 
@@ -137,8 +131,7 @@ final class InventoryCommands {
                                 : "-",
                         node.full() ? "yes" : "no");
             }
-            output().result(Json.of("nodes", nodes), table);
-            return ExitCode.OK;
+            return succeed(Json.of("nodes", nodes), table);
         }
     }
 }

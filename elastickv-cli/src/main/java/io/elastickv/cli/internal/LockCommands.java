@@ -35,16 +35,11 @@ final class LockCommands {
                 for (LockHolder holder : lock.holders()) {
                     String permits = holder.permits() == Integer.MAX_VALUE ? "all" : Integer.toString(holder.permits());
                     table.row(
-                            lock.name(),
-                            holder.node(),
-                            permits,
-                            Long.toString(holder.fence().token()),
-                            waiters);
+                            lock.name(), holder.node(), permits, holder.fence().token(), waiters);
                 }
             }
             String none = prefix.isEmpty() ? "no lock is in use" : "no lock in use matches --prefix " + prefix;
-            output().result(Json.of("locks", locks), locks.isEmpty() ? none : table);
-            return ExitCode.OK;
+            return succeed(Json.of("locks", locks), locks.isEmpty() ? none : table);
         }
     }
 
@@ -65,10 +60,9 @@ final class LockCommands {
                                 ExitCode.NOT_FOUND,
                                 "lock " + name + " has no holder; run 'locks' to list the locks in use");
             }
-            output().result(
-                            Json.of("lock", name).and("endedGrants", ended),
-                            "took lock " + name + " away from " + ended + (ended == 1 ? " holder" : " holders"));
-            return ExitCode.OK;
+            return succeed(
+                    Json.of("lock", name).and("endedGrants", ended),
+                    "took lock " + name + " away from " + ended + (ended == 1 ? " holder" : " holders"));
         }
     }
 }

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -19,7 +18,7 @@ import picocli.CommandLine.Parameters;
         description = "Recovers shards that have lost a majority of their replicas. Reports which replicas "
                 + "remain and which data would be lost by continuing from them. Changes nothing unless "
                 + "--accept-loss is given.")
-final class LossCommand extends Subcommand {
+final class LossCommand extends WaitingCommand {
 
     @Parameters(
             paramLabel = "NODE",
@@ -33,15 +32,12 @@ final class LossCommand extends Subcommand {
             description = "Performs the recovery. Data that existed only on the lost replicas is lost permanently.")
     private boolean accept;
 
-    @Mixin
-    private Waiting waiting = new Waiting();
-
     @Override
     public Integer call() {
         Set<String> lost = new TreeSet<>(lostNodes);
         List<LostMajority> groups = accept
-                ? session().admin().goOnWithout(lost, waiting.atMost())
-                : session().cluster().lostMajorities(lost, waiting.atMost());
+                ? session().admin().goOnWithout(lost, maxWait())
+                : session().cluster().lostMajorities(lost, maxWait());
         List<String> lines = new ArrayList<>();
         groups.forEach(group -> lines.add(group.loss()));
         if (groups.isEmpty()) {
@@ -51,9 +47,7 @@ final class LossCommand extends Subcommand {
         } else {
             lines.add("nothing was changed; --accept-loss does it");
         }
-        output().result(
-                        Json.of("lostMajorities", groups).and("recovered", accept && !groups.isEmpty()),
-                        lines.toArray());
-        return ExitCode.OK;
+        return succeed(
+                Json.of("lostMajorities", groups).and("recovered", accept && !groups.isEmpty()), lines.toArray());
     }
 }

@@ -6,7 +6,6 @@ import io.elastickv.api.PlannedOperation;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** The client commands that inspect and change the placement of shards. */
@@ -23,8 +22,7 @@ public final class PlacementCommands {
         @Override
         public Integer call() {
             PlanInfo plan = session().cluster().plan(session().timeout());
-            output().result(plan, lines(plan).toArray());
-            return ExitCode.OK;
+            return succeed(plan, lines(plan).toArray());
         }
 
         private static List<String> lines(PlanInfo plan) {
@@ -49,7 +47,7 @@ public final class PlacementCommands {
     @Command(
             name = "split",
             description = "Splits a shard in place. A new shard takes over SLOT and all higher slots of SHARD.")
-    static final class Split extends Subcommand {
+    static final class Split extends WaitingCommand {
 
         @Parameters(index = "0", paramLabel = "SHARD")
         private int shard;
@@ -57,42 +55,34 @@ public final class PlacementCommands {
         @Parameters(index = "1", paramLabel = "SLOT")
         private int slot;
 
-        @Mixin
-        private Waiting waiting = new Waiting();
-
         @Override
         public Integer call() {
-            int child = session().admin().splitShard(shard, slot, waiting.atMost());
-            output().result(
-                            Json.of("shard", shard).and("newShard", child).and("firstSlot", slot),
-                            "shard " + child + " has the slots of shard " + shard + " from " + slot + " on");
-            return ExitCode.OK;
+            int child = session().admin().splitShard(shard, slot, maxWait());
+            return succeed(
+                    Json.of("shard", shard).and("newShard", child).and("firstSlot", slot),
+                    "shard " + child + " has the slots of shard " + shard + " from " + slot + " on");
         }
     }
 
     @Command(name = "merge", description = "Merges a shard with the shard that owns the next higher slots.")
-    static final class Merge extends Subcommand {
+    static final class Merge extends WaitingCommand {
 
         @Parameters(index = "0", paramLabel = "SHARD")
         private int shard;
 
-        @Mixin
-        private Waiting waiting = new Waiting();
-
         @Override
         public Integer call() {
-            session().admin().mergeShards(shard, waiting.atMost());
-            output().result(
-                            Json.of("shard", shard),
-                            "shard " + shard
-                                    + " was merged with the shard that owned the next higher slots, and now owns"
-                                    + " those slots too");
-            return ExitCode.OK;
+            session().admin().mergeShards(shard, maxWait());
+            return succeed(
+                    Json.of("shard", shard),
+                    "shard " + shard
+                            + " was merged with the shard that owned the next higher slots, and now owns"
+                            + " those slots too");
         }
     }
 
     @Command(name = "move", description = "Moves a replica of a shard from one member to another.")
-    static final class Move extends Subcommand {
+    static final class Move extends WaitingCommand {
 
         @Parameters(index = "0", paramLabel = "SHARD")
         private int shard;
@@ -103,16 +93,12 @@ public final class PlacementCommands {
         @Parameters(index = "2", paramLabel = "TO")
         private String to = "";
 
-        @Mixin
-        private Waiting waiting = new Waiting();
-
         @Override
         public Integer call() {
-            session().admin().moveReplica(shard, from, to, waiting.atMost());
-            output().result(
-                            Json.of("shard", shard).and("from", from).and("to", to),
-                            "shard " + shard + " has a replica on " + to + " in place of that on " + from);
-            return ExitCode.OK;
+            session().admin().moveReplica(shard, from, to, maxWait());
+            return succeed(
+                    Json.of("shard", shard).and("from", from).and("to", to),
+                    "shard " + shard + " has a replica on " + to + " in place of that on " + from);
         }
     }
 
@@ -141,8 +127,7 @@ public final class PlacementCommands {
         @Override
         public Integer call() {
             session().admin().setAutomation(choice.automation, session().timeout());
-            output().result(Json.of("automation", choice.automation), "automation " + Figures.word(choice.automation));
-            return ExitCode.OK;
+            return succeed(Json.of("automation", choice.automation), "automation " + Figures.word(choice.automation));
         }
     }
 
@@ -157,8 +142,7 @@ public final class PlacementCommands {
         @Override
         public Integer call() {
             session().admin().setReplicationFactor(replicas, session().timeout());
-            output().result(Json.of("replicationFactor", replicas), "replication factor " + replicas);
-            return ExitCode.OK;
+            return succeed(Json.of("replicationFactor", replicas), "replication factor " + replicas);
         }
     }
 }

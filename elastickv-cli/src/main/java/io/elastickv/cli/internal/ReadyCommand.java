@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -14,7 +13,7 @@ import picocli.CommandLine.Parameters;
         name = "ready",
         description = "Waits until a member has caught up on all its replicas, so that a rolling restart can "
                 + "continue with the next member.")
-final class ReadyCommand extends Subcommand {
+final class ReadyCommand extends WaitingCommand {
 
     /** The timeout of one readiness check, which is longer than a leader's heartbeat interval. */
     private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(1);
@@ -30,18 +29,14 @@ final class ReadyCommand extends Subcommand {
                     + "continue without it, even if it restarts with an empty data directory.")
     private boolean toStop;
 
-    @Mixin
-    private Waiting waiting = new Waiting();
-
     @Override
     public Integer call() throws InterruptedException {
-        long deadlineNanos = System.nanoTime() + waiting.atMost().toNanos();
+        long deadlineNanos = System.nanoTime() + maxWait().toNanos();
         while (true) {
             Readiness readiness = session().cluster().readiness(node, CHECK_TIMEOUT);
             List<String> blockers = toStop ? readiness.needed() : readiness.missing();
             if (blockers.isEmpty()) {
-                output().result(readiness, toStop ? node + " may stop" : node + " is ready");
-                return ExitCode.OK;
+                return succeed(readiness, toStop ? node + " may stop" : node + " is ready");
             }
             if (System.nanoTime() - deadlineNanos >= 0) {
                 return output().error(ExitCode.NOT_APPLIED, String.join("\n", blockers), blockers);

@@ -16,14 +16,12 @@ final class ServeCommand extends Subcommand {
     @Option(
             names = "--port",
             paramLabel = "PORT",
-            defaultValue = "7880",
             description = "The HTTP port, or 0 for any free port. Default: ${DEFAULT-VALUE}")
     private int port = 7880;
 
     @Option(
             names = "--bind",
             paramLabel = "ADDRESS",
-            defaultValue = "127.0.0.1",
             description = "The local address to listen on. The page has no authentication, so everybody who can reach "
                     + "the address can read the page. Default: ${DEFAULT-VALUE}")
     private String bind = "127.0.0.1";

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -35,7 +36,6 @@ final class StatusCommand extends Subcommand {
     @Option(
             names = "--operations",
             paramLabel = "N",
-            defaultValue = "10",
             description = "The number of finished operations to print. Running operations are always printed. "
                     + "Default: ${DEFAULT-VALUE}")
     private int operations = 10;
@@ -157,9 +157,9 @@ final class StatusCommand extends Subcommand {
         for (ShardInfo shard : cluster.shards()) {
             Optional<ShardLoadInfo> load = loads == null ? Optional.empty() : loads.shard(shard.id());
             table.row(
-                    Integer.toString(shard.id()),
+                    shard.id(),
                     Figures.slots(shard.slots()),
-                    Long.toString(shard.epoch()),
+                    shard.epoch(),
                     Figures.word(shard.state()),
                     shard.leader().orElse("none"),
                     String.join(" ", shard.replicas()),
@@ -174,13 +174,11 @@ final class StatusCommand extends Subcommand {
     }
 
     static String hotKeys(ShardLoadInfo load) {
-        List<String> texts = new ArrayList<>();
-        load.hotKeys().stream()
+        return load.hotKeys().stream()
                 .limit(2)
-                .forEach(key -> texts.add(ClientArguments.printable(key.key()) + " "
-                        + Math.round(key.shareOfSlot() * 100) + "% of slot " + key.slot()
-                        + (key.relieved() ? " (relieved)" : "")));
-        return String.join(", ", texts);
+                .map(key -> ClientArguments.printable(key.key()) + " " + Math.round(key.shareOfSlot() * 100)
+                        + "% of slot " + key.slot() + (key.relieved() ? " (relieved)" : ""))
+                .collect(Collectors.joining(", "));
     }
 
     /** Returns the replicas as the shard's leader sees them, or an empty list if no leader answers. */
@@ -209,8 +207,8 @@ final class StatusCommand extends Subcommand {
                     term,
                     replica.node(),
                     replica.leader() ? "leader" : replica.voter() ? "voter" : "learner",
-                    Long.toString(replica.matchIndex()),
-                    Long.toString(replica.lag())));
+                    replica.matchIndex(),
+                    replica.lag()));
         }
         return table;
     }

@@ -24,4 +24,10 @@ abstract class Subcommand implements Callable<Integer> {
     final Output output() {
         return session().output();
     }
+
+    /** Prints the command's result as {@link Output#result} does, and returns {@link ExitCode#OK}. */
+    final int succeed(Object value, Object... text) {
+        output().result(value, text);
+        return ExitCode.OK;
+    }
 }

@@ -16,11 +16,13 @@ public final class TextTable {
     }
 
     /** Adds a row. Control characters in the cells are escaped. */
-    public void row(String... cells) {
+    public void row(Object... cells) {
         if (cells.length != rows.get(0).length) {
             throw new IllegalArgumentException(cells.length + " cells for " + rows.get(0).length + " columns");
         }
-        rows.add(Arrays.stream(cells).map(TerminalText::escape).toArray(String[]::new));
+        rows.add(Arrays.stream(cells)
+                .map(cell -> TerminalText.escape(cell.toString()))
+                .toArray(String[]::new));
     }
 
     /** Returns the formatted table, with a line break after each row. */

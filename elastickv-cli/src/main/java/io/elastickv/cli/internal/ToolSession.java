@@ -37,13 +37,7 @@ public final class ToolSession implements AutoCloseable {
             Duration timeout,
             @Nullable String host,
             SecurityOptions security,
-            EngineOptions.Choice engine) {
-
-        /** Creates the settings for a cluster that uses the built-in engine. */
-        public Settings(List<String> seeds, Duration timeout, String host, SecurityOptions security) {
-            this(seeds, timeout, host, security, EngineOptions.Choice.of(Engine.BUILT_IN));
-        }
-    }
+            EngineOptions.Choice engine) {}
 
     private final Supplier<Settings> settings;
     private final Output output;

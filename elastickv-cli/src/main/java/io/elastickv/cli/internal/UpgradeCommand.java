@@ -38,7 +38,6 @@ public final class UpgradeCommand extends Subcommand {
         List<String> lines = new ArrayList<>();
         lines.add("cluster version " + status.activeVersion() + (status.held() ? ", held" : ""));
         status.nodeVersions().forEach((node, version) -> lines.add(node + " is ready for " + version));
-        output().result(status, lines.toArray());
-        return ExitCode.OK;
+        return succeed(status, lines.toArray());
     }
 }

@@ -31,7 +31,11 @@ class AcceptLossCommandIT {
     private int acceptLoss(ElastickvNode seed) {
         PrintStream out = new PrintStream(said, true, UTF_8);
         ToolSession.Settings settings = new ToolSession.Settings(
-                List.of(seed.cluster().localAddress()), Duration.ofSeconds(5), "127.0.0.1", new SecurityOptions());
+                List.of(seed.cluster().localAddress()),
+                Duration.ofSeconds(5),
+                "127.0.0.1",
+                new SecurityOptions(),
+                EngineOptions.Choice.of(Engine.BUILT_IN));
         try (ToolSession session = new ToolSession(() -> settings, out, out)) {
             return ClientCommands.commandLine(new Client(), session).execute("accept-loss");
         }

@@ -62,8 +62,12 @@ class LossCommandIT {
         nodes.get(2).close();
         ByteArrayOutputStream said = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(said, true, UTF_8);
-        ToolSession.Settings settings =
-                new ToolSession.Settings(seeds, Duration.ofSeconds(2), "127.0.0.1", new SecurityOptions());
+        ToolSession.Settings settings = new ToolSession.Settings(
+                seeds,
+                Duration.ofSeconds(2),
+                "127.0.0.1",
+                new SecurityOptions(),
+                EngineOptions.Choice.of(Engine.BUILT_IN));
         try (ToolSession session = new ToolSession(() -> settings, out, out)) {
             // Two of the three nodes are gone, so each command waits until its timeout. A short timeout keeps the test
             // fast. Joining the cluster may take longer than this timeout, so wait for the join before running the

@@ -72,7 +72,8 @@ class ReadyCommandIT {
         }
         nodes.forEach(node -> node.awaitReady(PATIENCE));
         PrintStream out = new PrintStream(said, true, UTF_8);
-        ToolSession.Settings settings = new ToolSession.Settings(seeds, PATIENCE, "127.0.0.1", new SecurityOptions());
+        ToolSession.Settings settings = new ToolSession.Settings(
+                seeds, PATIENCE, "127.0.0.1", new SecurityOptions(), EngineOptions.Choice.of(Engine.BUILT_IN));
         try (ToolSession session = new ToolSession(() -> settings, out, out)) {
             assertThat(client(session, "ready n2")).as(said.toString(UTF_8)).isEqualTo(ExitCode.OK);
             assertThat(client(session, "ready n2 --to-stop"))

@@ -76,8 +76,12 @@ class ToolIT {
         cluster.awaitReady(PATIENCE);
         node = cluster.node(0);
         node.admin().setAutomation(Automation.OFF, PATIENCE);
-        ToolSession.Settings settings =
-                new ToolSession.Settings(cluster.seeds(), PATIENCE, "127.0.0.1", new SecurityOptions());
+        ToolSession.Settings settings = new ToolSession.Settings(
+                cluster.seeds(),
+                PATIENCE,
+                "127.0.0.1",
+                new SecurityOptions(),
+                EngineOptions.Choice.of(Engine.BUILT_IN));
         session = new ToolSession(() -> settings, new PrintStream(OUT, true, UTF_8), new PrintStream(ERR, true, UTF_8));
         commands = ClientCommands.commandLine(new Client(), session);
     }

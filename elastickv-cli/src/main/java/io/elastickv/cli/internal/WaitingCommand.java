@@ -3,8 +3,8 @@ package io.elastickv.cli.internal;
 import java.time.Duration;
 import picocli.CommandLine.Option;
 
-/** The {@code --wait} option of commands that wait for a cluster operation to finish. */
-public final class Waiting {
+/** A subcommand that waits for a cluster operation to finish, and has the option {@code --wait}. */
+abstract class WaitingCommand extends Subcommand {
 
     @Option(
             names = "--wait",
@@ -15,7 +15,7 @@ public final class Waiting {
     private Duration wait = Duration.ofSeconds(60);
 
     /** Returns the maximum time to wait. */
-    public Duration atMost() {
+    final Duration maxWait() {
         return wait;
     }
 }
