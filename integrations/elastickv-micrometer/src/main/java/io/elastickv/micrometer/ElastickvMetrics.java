@@ -1,6 +1,6 @@
 package io.elastickv.micrometer;
 
-import io.elastickv.api.ClusterView;
+import io.elastickv.api.CallMetrics;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NearCache;
 import io.elastickv.api.NodeInfo;
@@ -8,8 +8,6 @@ import io.elastickv.api.NodeMetrics;
 import io.elastickv.api.NodeStatistics;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.ShardInfo;
-import io.micrometer.core.instrument.FunctionCounter;
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
@@ -90,64 +88,47 @@ public final class ElastickvMetrics implements MeterBinder {
 
     @Override
     public void bindTo(MeterRegistry registry) {
-        counter(registry, "log.syncs", "Syncs of the write-ahead log", NodeMetrics::logSyncs);
-        counter(registry, "log.records", "Records written to the log", NodeMetrics::logRecords);
-        counter(registry, "log.bytes", "Bytes written to the log", NodeMetrics::logBytes);
-        counter(registry, "checkpoints.written", "Checkpoints completed", NodeMetrics::checkpointsWritten);
-        counter(
-                registry,
-                "checkpoints.failed",
-                "Checkpoints that could not be written",
-                NodeMetrics::checkpointsFailed);
-        counter(registry, "checkpoints.bytes", "Bytes of the completed checkpoints", NodeMetrics::checkpointBytes);
-        counter(registry, "snapshots.installed", "Snapshots fetched from other nodes", NodeMetrics::snapshotsInstalled);
-        counter(
-                registry,
-                "snapshots.served",
-                "Snapshots that other nodes began to fetch",
-                NodeMetrics::snapshotsServed);
+        var storage = meters(registry, ElastickvNode::metrics);
+        storage.counter("log.syncs", "Syncs of the write-ahead log", NodeMetrics::logSyncs);
+        storage.counter("log.records", "Records written to the log", NodeMetrics::logRecords);
+        storage.counter("log.bytes", "Bytes written to the log", NodeMetrics::logBytes);
+        storage.counter("checkpoints.written", "Checkpoints completed", NodeMetrics::checkpointsWritten);
+        storage.counter("checkpoints.failed", "Checkpoints that could not be written", NodeMetrics::checkpointsFailed);
+        storage.counter("checkpoints.bytes", "Bytes of the completed checkpoints", NodeMetrics::checkpointBytes);
+        storage.counter("snapshots.installed", "Snapshots fetched from other nodes", NodeMetrics::snapshotsInstalled);
+        storage.counter("snapshots.served", "Snapshots that other nodes began to fetch", NodeMetrics::snapshotsServed);
 
-        nodeCounter(registry, "operations", "Operations sent to shards", of ->
-                (double) of.callMetrics().operations());
-        nodeCounter(registry, "retries", "Retries of operations", of ->
-                (double) of.callMetrics().retries());
-        Gauge.builder("elastickv.pending", node, of -> of.callMetrics().pending())
-                .description("Operations in flight")
-                .tag("node", node.name())
-                .register(registry);
+        var calls = meters(registry, ElastickvNode::callMetrics);
+        calls.counter("operations", "Operations sent to shards", CallMetrics::operations);
+        calls.counter("retries", "Retries of operations", CallMetrics::retries);
+        calls.gauge("pending", "Operations in flight", CallMetrics::pending);
+
         String self = node.name();
-        count(registry, "shards", "Shards of the cluster", ClusterView::shards, shard -> true);
-        count(
-                registry,
+        var shards = meters(registry, of -> of.cluster().shards());
+        var nodes = meters(registry, of -> of.cluster().nodes());
+        var operations = meters(registry, of -> of.cluster().operations());
+        shards.gauge("shards", "Shards of the cluster", List::size);
+        shards.gauge(
                 "shards.unavailable",
                 "Shards that have no known leader or whose replica on this node has failed",
-                ClusterView::shards,
-                shard -> shard.state() != ShardInfo.State.SERVING);
-        count(
-                registry,
+                count(shard -> shard.state() != ShardInfo.State.SERVING));
+        shards.gauge(
                 "replicas",
                 "Shards with a voting replica on this node",
-                ClusterView::shards,
-                shard -> shard.replicas().contains(self));
-        count(
-                registry,
+                count(shard -> shard.replicas().contains(self)));
+        shards.gauge(
                 "leaders",
                 "Shards that this node leads",
-                ClusterView::shards,
-                shard -> shard.leader().equals(Optional.of(self)));
-        count(registry, "members", "Nodes that store data", ClusterView::nodes, NodeInfo::member);
-        count(
-                registry,
+                count(shard -> shard.leader().equals(Optional.of(self))));
+        nodes.gauge("members", "Nodes that store data", count(NodeInfo::member));
+        nodes.gauge(
                 "members.unreachable",
                 "Members that this node cannot reach",
-                ClusterView::nodes,
-                other -> other.member() && other.state() == NodeInfo.State.DOWN);
-        count(
-                registry,
+                count(other -> other.member() && other.state() == NodeInfo.State.DOWN));
+        operations.gauge(
                 "placement.operations",
                 "Placement operations in progress, such as splits, merges and replica moves",
-                ClusterView::operations,
-                OperationInfo::isRunning);
+                count(OperationInfo::isRunning));
         statistics().ifPresent(statistics -> {
             Tags tags = Tags.of("node", self);
             StatisticsMeters.bind(statistics, registry, tags);
@@ -169,28 +150,11 @@ public final class ElastickvMetrics implements MeterBinder {
         }
     }
 
-    private void counter(MeterRegistry registry, String name, String description, ToDoubleFunction<NodeMetrics> value) {
-        nodeCounter(registry, name, description, of -> value.applyAsDouble(of.metrics()));
+    private static <T> ToDoubleFunction<List<T>> count(Predicate<T> counted) {
+        return all -> (double) all.stream().filter(counted).count();
     }
 
-    private void nodeCounter(
-            MeterRegistry registry, String name, String description, ToDoubleFunction<ElastickvNode> value) {
-        FunctionCounter.builder("elastickv." + name, node, value)
-                .description(description)
-                .tag("node", node.name())
-                .register(registry);
-    }
-
-    private <T> void count(
-            MeterRegistry registry,
-            String name,
-            String description,
-            Function<ClusterView, List<T>> all,
-            Predicate<T> counted) {
-        Gauge.builder("elastickv." + name, node, of -> (double)
-                        all.apply(of.cluster()).stream().filter(counted).count())
-                .description(description)
-                .tag("node", node.name())
-                .register(registry);
+    private <V> Meters<ElastickvNode, V> meters(MeterRegistry registry, Function<ElastickvNode, V> view) {
+        return new Meters<>(registry, "elastickv.", Tags.of("node", node.name()), node, view);
     }
 }

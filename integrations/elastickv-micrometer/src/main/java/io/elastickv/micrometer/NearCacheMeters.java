@@ -2,49 +2,23 @@ package io.elastickv.micrometer;
 
 import io.elastickv.api.NearCache;
 import io.elastickv.api.NearCacheStatistics;
-import io.micrometer.core.instrument.FunctionCounter;
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
-import java.util.function.ToDoubleFunction;
 
 /** Publishes the statistics of a near cache. */
 record NearCacheMeters(NearCache<?, ?> cache, Tags tags) implements MeterBinder {
 
     @Override
     public void bindTo(MeterRegistry registry) {
+        var meters = new Meters<>(registry, "elastickv.cache.near.", tags, cache, NearCache::statistics);
         String reads = "Reads of the near cache";
-        counter(registry, "gets", reads, tags.and("result", "hit"), NearCacheStatistics::hits);
-        counter(registry, "gets", reads, tags.and("result", "miss"), NearCacheStatistics::misses);
-        counter(registry, "evictions", "Entries that the near cache evicted", tags, NearCacheStatistics::evictions);
-        counter(
-                registry,
-                "invalidations",
-                "Entries that were removed because they changed",
-                tags,
-                NearCacheStatistics::invalidations);
-        gauge(registry, "entries", "Entries in the near cache", NearCacheStatistics::entries);
-        gauge(registry, "bytes", "Size of the entries in the near cache", NearCacheStatistics::bytes);
-    }
-
-    private void gauge(
-            MeterRegistry registry, String name, String description, ToDoubleFunction<NearCacheStatistics> value) {
-        Gauge.builder("elastickv.cache.near." + name, cache, of -> value.applyAsDouble(of.statistics()))
-                .description(description)
-                .tags(tags)
-                .register(registry);
-    }
-
-    private void counter(
-            MeterRegistry registry,
-            String name,
-            String description,
-            Tags allTags,
-            ToDoubleFunction<NearCacheStatistics> value) {
-        FunctionCounter.builder("elastickv.cache.near." + name, cache, of -> value.applyAsDouble(of.statistics()))
-                .description(description)
-                .tags(allTags)
-                .register(registry);
+        meters.tagged("result", "hit").counter("gets", reads, NearCacheStatistics::hits);
+        meters.tagged("result", "miss").counter("gets", reads, NearCacheStatistics::misses);
+        meters.counter("evictions", "Entries that the near cache evicted", NearCacheStatistics::evictions);
+        meters.counter(
+                "invalidations", "Entries that were removed because they changed", NearCacheStatistics::invalidations);
+        meters.gauge("entries", "Entries in the near cache", NearCacheStatistics::entries);
+        meters.gauge("bytes", "Size of the entries in the near cache", NearCacheStatistics::bytes);
     }
 }

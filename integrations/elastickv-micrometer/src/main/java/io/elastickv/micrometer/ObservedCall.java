@@ -5,6 +5,7 @@ import io.elastickv.api.Batch;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.NotAppliedException;
+import io.elastickv.embedded.internal.common.Futures;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.ArrayList;
@@ -118,8 +119,7 @@ final class ObservedCall {
     /** Stops the observations. */
     synchronized void end(@Nullable Throwable failure) {
         ended = true;
-        Throwable cause =
-                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        Throwable cause = failure == null ? null : Futures.cause(failure);
         String outcome = cause == null ? "ok" : cause instanceof NotAppliedException ? "not_applied" : "unknown";
         for (Observation observation : observations) {
             if (cause != null) {

@@ -2,7 +2,6 @@ package io.elastickv.micrometer;
 
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.NodeStatistics;
-import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
@@ -33,6 +32,7 @@ final class StatisticsMeters implements NodeStatistics.Listener {
     private final NodeStatistics statistics;
     private final MeterRegistry registry;
     private final Tags tags;
+    private final Meters<NodeStatistics, NodeStatistics> meters;
     private final Timer acquiredLocks;
     private final Timer missedLocks;
     private final ShardMeters shards;
@@ -41,6 +41,7 @@ final class StatisticsMeters implements NodeStatistics.Listener {
         this.statistics = statistics;
         this.registry = registry;
         this.tags = tags;
+        this.meters = new Meters<>(registry, "elastickv.", tags, statistics, Function.identity());
         this.acquiredLocks = lockTimer(registry, tags.and("outcome", "acquired"));
         this.missedLocks = lockTimer(registry, tags.and("outcome", "not_acquired"));
         this.shards = new ShardMeters(registry, tags);
@@ -65,14 +66,14 @@ final class StatisticsMeters implements NodeStatistics.Listener {
     }
 
     private void registerServices() {
-        counter("transactions", "Transactions that have run to their end", NodeStatistics::transactions);
-        counter(
+        meters.counter("transactions", "Transactions that have run to their end", NodeStatistics::transactions);
+        meters.counter(
                 "transactions.conflicts",
                 "Attempts of transactions that were discarded because of concurrent writes",
                 NodeStatistics::transactionConflicts);
-        gauge("locks.waiters", "Calls that are waiting for a lock or semaphore", NodeStatistics::lockWaiters);
+        meters.gauge("locks.waiters", "Calls that are waiting for a lock or semaphore", NodeStatistics::lockWaiters);
         time("locks.longest.wait", "Time that the oldest waiting call has waited", NodeStatistics::longestLockWait);
-        gauge("watches.subscribers", "Watch subscriptions", NodeStatistics::watchSubscribers);
+        meters.gauge("watches.subscribers", "Watch subscriptions", NodeStatistics::watchSubscribers);
         time("watches.lag", "Time that the slowest watch subscriber has been behind", NodeStatistics::watchLag);
     }
 
@@ -83,7 +84,8 @@ final class StatisticsMeters implements NodeStatistics.Listener {
                 "memory.limit",
                 "Used memory at which this node refuses writes",
                 memory -> memory.limitBytes().isPresent() ? memory.limitBytes().getAsLong() : Double.NaN);
-        gauge("memory.full", "1 if this node refuses writes because it is full", ofMemory(m -> m.full() ? 1 : 0));
+        meters.gauge(
+                "memory.full", "1 if this node refuses writes because it is full", ofMemory(m -> m.full() ? 1 : 0));
     }
 
     private void registerMeetingPlace() {
@@ -96,7 +98,7 @@ final class StatisticsMeters implements NodeStatistics.Listener {
                 .tags(tags)
                 .register(registry);
         // This is a gauge because the number belongs to the cluster, and does not start at 0 on a new node.
-        gauge(
+        meters.gauge(
                 "losses.accepted",
                 "Times that the cluster has continued after losing data",
                 NodeStatistics::acceptedLosses);
@@ -104,20 +106,6 @@ final class StatisticsMeters implements NodeStatistics.Listener {
 
     private static ToDoubleFunction<NodeStatistics> ofMemory(ToDoubleFunction<MemoryInfo> value) {
         return of -> of.memory().map(value::applyAsDouble).orElse(Double.NaN);
-    }
-
-    private void counter(String name, String description, ToDoubleFunction<NodeStatistics> value) {
-        FunctionCounter.builder("elastickv." + name, statistics, value)
-                .description(description)
-                .tags(tags)
-                .register(registry);
-    }
-
-    private void gauge(String name, String description, ToDoubleFunction<NodeStatistics> value) {
-        Gauge.builder("elastickv." + name, statistics, value)
-                .description(description)
-                .tags(tags)
-                .register(registry);
     }
 
     private void bytes(String name, String description, ToDoubleFunction<MemoryInfo> value) {
