@@ -4,6 +4,7 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NodeInfo;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.StorageEngine;
+import io.elastickv.embedded.internal.files.FileTrees;
 import io.elastickv.embedded.internal.transport.SimulatedNetwork;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -11,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -22,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * A cluster of real nodes that run in the test's JVM, with temporary directories and free loopback ports. A test can
@@ -347,10 +346,8 @@ public final class TestCluster implements AutoCloseable {
     }
 
     private void deleteData() {
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(file);
-            }
+        try {
+            FileTrees.delete(directory);
         } catch (IOException e) {
             throw new UncheckedIOException("Cannot delete the test cluster's directory " + directory, e);
         }

@@ -247,7 +247,9 @@ public final class ElastickvSessionRepository
     @Override
     public synchronized void start() {
         if (!running && publishEvents && publisher != null) {
-            events = SessionEvents.start(storage, this, publisher, this::snapshot);
+            var started = new SessionEvents(storage, this, publisher, this::snapshot);
+            started.start();
+            events = started;
         }
         running = true;
     }

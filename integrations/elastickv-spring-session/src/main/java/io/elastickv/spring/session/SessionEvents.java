@@ -43,7 +43,7 @@ final class SessionEvents {
     /** Whether the watch is listing the existing sessions, which must not be mistaken for new sessions. */
     private volatile boolean listing;
 
-    private SessionEvents(
+    SessionEvents(
             SessionStorage storage,
             Object source,
             ApplicationEventPublisher publisher,
@@ -58,17 +58,11 @@ final class SessionEvents {
      * Starts to publish events. Subscribing blocks while the cluster is unavailable, so another thread subscribes and
      * this method waits only briefly.
      */
-    static SessionEvents start(
-            SessionStorage storage,
-            Object source,
-            ApplicationEventPublisher publisher,
-            BiFunction<String, SessionState, Session> sessions) {
-        var events = new SessionEvents(storage, source, publisher, sessions);
-        Thread thread = new Thread(events::subscribe, "elastickv-session-events-start");
+    void start() {
+        Thread thread = new Thread(this::subscribe, "elastickv-session-events-start");
         thread.setDaemon(true);
         thread.start();
-        events.awaitSubscription();
-        return events;
+        awaitSubscription();
     }
 
     synchronized void stop() {
