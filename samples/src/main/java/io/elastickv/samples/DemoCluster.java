@@ -38,17 +38,12 @@ final class DemoCluster implements AutoCloseable {
      * @throws StartException if a node or an adapter cannot start
      */
     List<String> start(List<NodeSettings> settings) {
-        List<ElastickvNode> nodes = new ArrayList<>();
-        for (NodeSettings each : settings) {
-            nodes.add(startNode(each));
-        }
+        List<ElastickvNode> nodes = settings.stream().map(this::startNode).toList();
         List<String> redis = new ArrayList<>();
         for (int i = 0; i < nodes.size(); i++) {
             redis.add(startAdapter(settings.get(i), nodes.get(i)));
         }
-        for (ElastickvNode node : nodes) {
-            awaitReady(node);
-        }
+        nodes.forEach(this::awaitReady);
         return redis;
     }
 

@@ -40,14 +40,12 @@ final class DemoOptions {
     @Option(
             names = "--host",
             paramLabel = "HOST",
-            defaultValue = "127.0.0.1",
             description = "The host at which other nodes reach this node. Default: ${DEFAULT-VALUE}")
     private String host = "127.0.0.1";
 
     @Option(
             names = "--port",
             paramLabel = "P",
-            defaultValue = "" + Elastickv.DEFAULT_PORT,
             description = "The port for traffic between nodes. Three nodes use this port and the next two. Default:"
                     + " ${DEFAULT-VALUE}")
     private int port = Elastickv.DEFAULT_PORT;
@@ -114,7 +112,6 @@ final class DemoOptions {
     @Option(
             names = "--redis-port",
             paramLabel = "R",
-            defaultValue = "" + DEFAULT_REDIS_PORT,
             description = "The port for Redis clients. Three nodes use this port and the next two. 0 chooses free "
                     + "ports. Default: ${DEFAULT-VALUE}")
     private int redisPort = DEFAULT_REDIS_PORT;
@@ -178,14 +175,12 @@ final class DemoOptions {
     @Option(
             names = "--shards",
             paramLabel = "N",
-            defaultValue = "8",
             description = "The number of shards of a new cluster. Default: ${DEFAULT-VALUE}")
     private int shards = 8;
 
     @Option(
             names = "--replication",
             paramLabel = "N",
-            defaultValue = "3",
             description = "The number of replicas of each shard in a new cluster. Default: ${DEFAULT-VALUE}")
     private int replication = 3;
 
@@ -213,12 +208,10 @@ final class DemoOptions {
         String single = node;
         int count = single == null ? NODES : 1;
         if (single == null && !seeds.isEmpty()) {
-            throw wrong(
-                    "--seeds needs --node: without --node, this process starts a separate cluster of three " + "nodes");
+            throw wrong("--seeds needs --node: without --node, this process starts a separate cluster of three nodes");
         }
         if (single == null && !join.isEmpty()) {
-            throw wrong(
-                    "--join needs --node: without --node, this process starts a separate cluster of three " + "nodes");
+            throw wrong("--join needs --node: without --node, this process starts a separate cluster of three nodes");
         }
         if (single == null && (dns != null || bindPort != null)) {
             throw wrong("--dns and --bind-port need --node");

@@ -11,7 +11,6 @@ import io.elastickv.cli.internal.ClientArguments;
 import io.elastickv.cli.internal.CommandLines;
 import io.elastickv.cli.internal.ExitCode;
 import io.elastickv.cli.internal.Figures;
-import io.elastickv.cli.internal.TextTable;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.LoadSpreading;
 import io.elastickv.embedded.StorageEngine;
@@ -53,6 +52,9 @@ public final class HotSpotDemo implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
     private static final int NODES = 5;
+    private static final String[] HEADINGS = {
+        "storm", "when", "ops/s", "p50 ms", "p99 ms", "max ms", "hottest node", "failed"
+    };
     private static final int KEYS = 20_000;
     private static final int KEYS_OF_ONE_SLOT = 2_000;
     private static final double EXPONENT = 0.99;
@@ -77,7 +79,6 @@ public final class HotSpotDemo implements Callable<Integer> {
     @Option(
             names = "--port",
             paramLabel = "P",
-            defaultValue = "7811",
             description = "The first of five ports for the nodes in this process. Default: ${DEFAULT-VALUE}")
     private int port = 7811;
 
@@ -91,14 +92,12 @@ public final class HotSpotDemo implements Callable<Integer> {
     @Option(
             names = "--outstanding",
             paramLabel = "N",
-            defaultValue = "64",
             description = "The number of operations in flight. Default: ${DEFAULT-VALUE}")
     private int outstanding = 64;
 
     @Option(
             names = "--reads",
             paramLabel = "PERCENT",
-            defaultValue = "50",
             description = "The percentage of operations that are reads. Default: ${DEFAULT-VALUE}")
     private int reads = 50;
 
@@ -132,8 +131,6 @@ public final class HotSpotDemo implements Callable<Integer> {
     private @Nullable Path heatMapFile;
 
     private final PrintStream out = System.out;
-    private final TextTable table =
-            new TextTable("STORM", "WHEN", "OPS/S", "P50 MS", "P99 MS", "MAX MS", "HOTTEST NODE", "FAILED");
 
     /** Runs the demo. */
     public static void main(String[] args) {
@@ -199,18 +196,8 @@ public final class HotSpotDemo implements Callable<Integer> {
 
     private int run(ElastickvNode node, List<AsyncKeyValueStore> stores) throws InterruptedException, IOException {
         ClusterView cluster = node.cluster();
-        Recorder recorder = new Recorder(
-                () -> cluster,
-                "Hot spots on "
-                        + cluster.nodes().stream().filter(NodeInfo::member).count() + " nodes",
-                "storm",
-                "when",
-                "ops/s",
-                "p50 ms",
-                "p99 ms",
-                "max ms",
-                "hottest node",
-                "failed");
+        long members = cluster.nodes().stream().filter(NodeInfo::member).count();
+        Recorder recorder = new Recorder(cluster, "Hot spots on " + members + " nodes", HEADINGS);
         List<ShardInfo> shards = cluster.shards();
         ShardInfo first = shards.get(0);
         Automation before = cluster.automation();
@@ -244,13 +231,8 @@ public final class HotSpotDemo implements Callable<Integer> {
                 Runtime.getRuntime().removeShutdownHook(restore);
             }
         }
-        out.println();
-        out.print(table);
-        out.println();
-        out.print(Figures.operations(recorder.operations(), Instant.now()));
-        Files.writeString(file, recorder.report().html());
-        out.println();
-        out.println("report: " + file.toAbsolutePath());
+        recorder.finish(
+                out, Figures.operations(recorder.operations(), Instant.now()).toString(), file);
         return failed == 0 ? ExitCode.OK : ExitCode.FAILED;
     }
 
@@ -315,7 +297,7 @@ public final class HotSpotDemo implements Callable<Integer> {
             throws InterruptedException {
         int even = 0;
         for (long second = 0; second < most.toSeconds(); second++) {
-            recorder.second(storm, storm.counts());
+            recorder.second(storm);
             even = recorder.hottest() <= EVEN ? even + 1 : 0;
             if (untilEven && even >= 3) {
                 return true;
@@ -331,21 +313,6 @@ public final class HotSpotDemo implements Callable<Integer> {
     }
 
     private void row(String name, String when, Storm.Span span, Recorder recorder) {
-        String[] cells = {
-            name,
-            when,
-            Figures.count(span.opsPerSecond()),
-            millis(span.p50Millis()),
-            millis(span.p99Millis()),
-            millis(span.maxMillis()),
-            String.format(Locale.ROOT, "%.2f x mean", recorder.hottest()),
-            Long.toString(span.failed())
-        };
-        table.row(cells);
-        recorder.report().line(cells);
-    }
-
-    private static String millis(double millis) {
-        return String.format(Locale.ROOT, "%.1f", millis);
+        recorder.row(List.of(name, when), span, String.format(Locale.ROOT, "%.2f x mean", recorder.hottest()));
     }
 }

@@ -23,9 +23,6 @@ final class HotspotReport {
 
     private static final String TEMPLATE = "hotspot-report.html";
 
-    /** A row of the summary table at the top of the report. */
-    record Line(List<String> cells) {}
-
     private record Mark(Instant time, String text) {}
 
     private record Traffic(Instant from, Instant to, double opsPerSecond, double p99Millis) {}
@@ -36,7 +33,7 @@ final class HotspotReport {
     private final List<Traffic> traffic = new ArrayList<>();
     private final List<Mark> marks = new CopyOnWriteArrayList<>();
     private final List<OperationInfo> operations = new ArrayList<>();
-    private final List<Line> lines = new ArrayList<>();
+    private final List<List<String>> lines = new ArrayList<>();
     private final List<String> headings;
 
     /**
@@ -54,7 +51,7 @@ final class HotspotReport {
         if (cells.length != headings.size()) {
             throw new IllegalArgumentException(cells.length + " cells for " + headings.size() + " columns");
         }
-        lines.add(new Line(List.of(cells)));
+        lines.add(List.of(cells));
     }
 
     /** Records a node's load at the given time, as a multiple of the mean load of all nodes. */
@@ -112,9 +109,9 @@ final class HotspotReport {
         json.name("headings").array();
         headings.forEach(json::text);
         json.end().name("lines").array();
-        for (Line line : lines) {
+        for (List<String> line : lines) {
             json.array();
-            line.cells().forEach(json::text);
+            line.forEach(json::text);
             json.end();
         }
         heat.write(json.end().name("heat"), Long.MIN_VALUE);

@@ -1,22 +1,18 @@
 package io.elastickv.samples;
 
 import io.elastickv.api.Automation;
-import io.elastickv.api.ClusterView;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NodeProvisioner;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.ScalingPolicy;
 import io.elastickv.cli.internal.ExitCode;
 import io.elastickv.cli.internal.Figures;
-import io.elastickv.cli.internal.TextTable;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.embedded.internal.shared.ConfiguredPaths;
 import java.io.PrintStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -47,6 +43,7 @@ public final class ScalingDemo implements Callable<Integer> {
     private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
     private static final int LEAST_NODES = 3;
     private static final int MOST_NODES = 6;
+    private static final String[] HEADINGS = {"load", "ops/s", "p50 ms", "p99 ms", "max ms", "nodes", "failed"};
     private static final int KEYS = 2_000;
     private static final int TICK_MILLIS = 5;
     private static final int WARM_SECONDS = 12;
@@ -54,7 +51,6 @@ public final class ScalingDemo implements Callable<Integer> {
     @Option(
             names = "--port",
             paramLabel = "P",
-            defaultValue = "7821",
             description = "The first of ten ports for the nodes. Default: ${DEFAULT-VALUE}")
     private int port = 7821;
 
@@ -68,7 +64,6 @@ public final class ScalingDemo implements Callable<Integer> {
     @Option(
             names = "--rate",
             paramLabel = "N",
-            defaultValue = "600",
             description = "The initial operations per second. The rate then doubles and finally returns to this "
                     + "value. Default: ${DEFAULT-VALUE}")
     private int rate = 600;
@@ -114,17 +109,7 @@ public final class ScalingDemo implements Callable<Integer> {
             nodes.form(LEAST_NODES, node -> node.awaitReady(READY_TIMEOUT));
             try (ElastickvNode client = nodes.client().start()) {
                 client.awaitReady(READY_TIMEOUT);
-                ClusterView cluster = client.cluster();
-                recorder[0] = new Recorder(
-                        () -> cluster,
-                        "A load that doubles and halves",
-                        "load",
-                        "ops/s",
-                        "p50 ms",
-                        "p99 ms",
-                        "max ms",
-                        "nodes",
-                        "failed");
+                recorder[0] = new Recorder(client.cluster(), "A load that doubles and halves", HEADINGS);
                 return run(nodes, client, recorder[0]);
             }
         }
@@ -145,7 +130,6 @@ public final class ScalingDemo implements Callable<Integer> {
         Storm storm =
                 new Storm(List.of(client.asyncStore()), Storm.keysIn(any -> true, KEYS), Storm.uniform(KEYS), 0.5);
         storm.fill();
-        TextTable table = new TextTable("LOAD", "OPS/S", "P50 MS", "P99 MS", "MAX MS", "NODES", "FAILED");
         Thread pacer = new Thread(() -> pace(storm), "scaling-demo-load");
         pacer.setDaemon(true);
         pacer.start();
@@ -153,7 +137,7 @@ public final class ScalingDemo implements Callable<Integer> {
             wantedRate.set(rate);
             // Wait until the initial writing of the keys has stopped affecting the cluster's load averages.
             for (int second = 0; second < WARM_SECONDS; second++) {
-                recorder.second(storm, storm.counts());
+                recorder.second(storm);
             }
             for (int factor : new int[] {1, 2, 1}) {
                 wantedRate.set(rate * factor);
@@ -161,33 +145,16 @@ public final class ScalingDemo implements Callable<Integer> {
                 recorder.mark(name);
                 Storm.Counts counts = storm.counts();
                 for (long second = 0; second < length.toSeconds(); second++) {
-                    recorder.second(storm, storm.counts());
+                    recorder.second(storm);
                 }
-                Storm.Span span = counts.until(storm.counts());
-                String[] cells = {
-                    name,
-                    Figures.count(span.opsPerSecond()),
-                    String.format(Locale.ROOT, "%.1f", span.p50Millis()),
-                    String.format(Locale.ROOT, "%.1f", span.p99Millis()),
-                    String.format(Locale.ROOT, "%.1f", span.maxMillis()),
-                    String.join(" ", nodes.names()),
-                    Long.toString(span.failed())
-                };
-                table.row(cells);
-                recorder.report().line(cells);
+                recorder.row(List.of(name), counts.until(storm.counts()), String.join(" ", nodes.names()));
             }
         } finally {
             wantedRate.set(0);
             pacer.interrupt();
         }
         boolean ended = storm.awaitEnd(30_000);
-        out.println();
-        out.print(table);
-        out.println();
-        out.println(kinds(recorder.operations()));
-        Files.writeString(file, recorder.report().html());
-        out.println();
-        out.println("report: " + file.toAbsolutePath());
+        recorder.finish(out, kinds(recorder.operations()) + System.lineSeparator(), file);
         return ended && storm.failed() == 0 ? ExitCode.OK : ExitCode.FAILED;
     }
 

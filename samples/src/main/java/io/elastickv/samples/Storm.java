@@ -45,7 +45,7 @@ final class Storm {
     private final Bytes[] keys;
     private final Choice choice;
     private final double reads;
-    private final Bytes value;
+    private final Bytes value = Bytes.utf8("v".repeat(VALUE_BYTES));
     private final AtomicInteger wanted = new AtomicInteger();
     private final AtomicInteger running = new AtomicInteger();
     private final AtomicLongArray latencies = new AtomicLongArray(STEPS);
@@ -63,9 +63,6 @@ final class Storm {
         this.keys = keys.clone();
         this.choice = choice;
         this.reads = reads;
-        byte[] bytes = new byte[VALUE_BYTES];
-        Arrays.fill(bytes, (byte) 'v');
-        this.value = Bytes.copyOf(bytes);
     }
 
     /** Returns {@code count} keys whose slots match the predicate. */
@@ -219,24 +216,13 @@ final class Storm {
     /** Returns a snapshot of the counters, for comparison with a later snapshot. */
     Counts counts() {
         long[] now = new long[STEPS];
-        for (int i = 0; i < STEPS; i++) {
-            now[i] = latencies.get(i);
-        }
+        Arrays.setAll(now, latencies::get);
         return new Counts(now, failed.get(), System.nanoTime());
     }
 
     /** A snapshot of the counters. */
-    static final class Counts {
-
-        private final long[] latencies;
-        private final long failed;
-        private final long nanos;
-
-        Counts(long[] latencies, long failed, long nanos) {
-            this.latencies = latencies;
-            this.failed = failed;
-            this.nanos = nanos;
-        }
+    @SuppressWarnings("ArrayRecordComponent") // Counts are never compared.
+    record Counts(long[] latencies, long failed, long nanos) {
 
         /** Returns the results for the interval from this snapshot to {@code later}. */
         Span until(Counts later) {
