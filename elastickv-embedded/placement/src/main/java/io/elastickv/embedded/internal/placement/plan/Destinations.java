@@ -50,11 +50,11 @@ final class Destinations {
 
     private int rejections;
 
-    Destinations(PlanningPass planning, Targets targets) {
+    Destinations(PlanningPass planning) {
         this.planning = planning;
         this.nodes = planning.nodes;
         this.shards = planning.shards;
-        this.targets = targets;
+        this.targets = planning.targets;
         this.byLoad = Comparator.comparingDouble(n -> nodes.load[n]);
         this.steadyMean = nodes.mean(nodes.steadyLoad);
         for (int n = 0; n < nodes.size; n++) {

@@ -18,20 +18,10 @@ import io.elastickv.embedded.internal.placement.plan.model.RunningOperation;
  * <p>If no other replica can lead a shard, the draining node keeps the leadership until its replica of that shard is
  * moved. Disposable nodes are left to {@link HandOverRule}.
  */
-final class DrainRule {
+final class DrainRule extends PlanRule {
 
-    private static final Rule RULE = Rule.DRAIN;
-
-    private final PlanningPass planning;
-    private final NodeTable nodes;
-    private final ShardTable shards;
-    private final Targets targets;
-
-    DrainRule(PlanningPass planning, Targets targets) {
-        this.planning = planning;
-        this.nodes = planning.nodes;
-        this.shards = planning.shards;
-        this.targets = targets;
+    DrainRule(PlanningPass planning) {
+        super(Rule.DRAIN, planning);
     }
 
     void apply() {
@@ -44,12 +34,11 @@ final class DrainRule {
 
     private void drain(int node) {
         if (shards.countOn(node) == 0) {
-            release(planning, RULE, node);
+            release(planning, Rule.DRAIN, node);
         } else if (nodes.isUp(node)) {
             int leading = transferLeaderships(node);
             if (leading > 0) {
-                planning.recordNotDone(
-                        RULE,
+                recordNotDone(
                         "node " + nodes.name(node),
                         "the draining node's replicas will move only after other nodes have taken over as"
                                 + " leaders; the node still leads " + leading + " shards that must be handed over");
@@ -57,8 +46,7 @@ final class DrainRule {
                 moveReplicas(node);
             }
         } else if (!nodes.isLost(node)) {
-            planning.recordNotDone(
-                    RULE, "node " + nodes.name(node), "the node is draining, but does not answer at the moment");
+            recordNotDone("node " + nodes.name(node), "the node is draining, but does not answer at the moment");
         }
     }
 
@@ -83,9 +71,8 @@ final class DrainRule {
                 continue;
             }
             left++;
-            if (planning.isFree(shard) && planning.roomFor(RULE, shard)) {
-                planning.transfer(
-                        RULE,
+            if (planning.isFree(shard) && roomFor(shard)) {
+                planTransfer(
                         shard,
                         to,
                         nodes.name(node) + " is draining, and " + nodes.name(to)
@@ -123,19 +110,17 @@ final class DrainRule {
                 continue;
             }
             if (!planning.hasQuorum(shard)) {
-                planning.recordNotDone(RULE, shard, "the shard has no quorum, so its replica cannot be moved");
+                recordNotDone(shard, "the shard has no quorum, so its replica cannot be moved");
                 continue;
             }
-            String refusal = targets.choose(shard, node);
-            if (refusal != null) {
-                planning.recordNotDone(RULE, shard, refusal);
+            if (isRefused(shard, targets.choose(shard, node))) {
                 continue;
             }
             String to = nodes.name(targets.chosen());
-            planning.add(
-                    RULE,
-                    new Operation.MoveReplica(
-                            shards.state(shard).id(), shards.state(shard).epoch(), nodes.name(node), to),
+            planMove(
+                    shard,
+                    node,
+                    targets.chosen(),
                     nodes.name(node) + " is draining and has " + (int) nodes.replicas[node] + " replicas left; " + to
                             + " has the most room and fetches "
                             + Descriptions.bytes(shards.state(shard).sizeBytes()));

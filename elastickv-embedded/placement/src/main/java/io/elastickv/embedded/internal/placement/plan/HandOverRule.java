@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Without an active node, only the first step applies. The stopping nodes then keep their data, so that they can
  * write a final backup or wait for a successor.
  */
-public final class HandOverRule {
+public final class HandOverRule extends PlanRule {
 
     /** How long after joining a disposable node counts as a newcomer, in milliseconds. */
     public static final long NEWCOMER_MILLIS = 180_000;
@@ -33,21 +33,10 @@ public final class HandOverRule {
     /** The time from a failed operation to the next attempt, in milliseconds. */
     public static final long RETRY_MILLIS = 1_000;
 
-    private static final Rule RULE = Rule.HAND_OVER;
     private static final int NONE = -1;
 
-    private final PlanningPass planning;
-    private final NodeTable nodes;
-    private final ShardTable shards;
-    private final Targets targets;
-    private final Votes votes;
-
-    HandOverRule(PlanningPass planning, Targets targets) {
-        this.planning = planning;
-        this.nodes = planning.nodes;
-        this.shards = planning.shards;
-        this.targets = targets;
-        this.votes = planning.votes;
+    HandOverRule(PlanningPass planning) {
+        super(Rule.HAND_OVER, planning);
     }
 
     /**
@@ -74,7 +63,7 @@ public final class HandOverRule {
         }
         for (int n = 0; n < nodes.size; n++) {
             if (nodes.isDeparting(n) && nodes.isDraining(n) && shards.countOn(n) == 0) {
-                DrainRule.release(planning, RULE, n);
+                DrainRule.release(planning, Rule.HAND_OVER, n);
             }
         }
     }
@@ -83,11 +72,11 @@ public final class HandOverRule {
         int lost = find(shard, nodes::isLost);
         int departing = find(shard, nodes::isDeparting);
         if (!planning.hasQuorum(shard) || !nodes.isUp(shards.leader[shard])) {
-            planning.recordNotDone(RULE, shard, "the shard has no quorum or no leader, so its replicas cannot change");
+            recordNotDone(shard, "the shard has no quorum or no leader, so its replicas cannot change");
         } else if (lost != NONE) {
             remove(shard, lost, "is lost");
         } else if (nodes.activeCount == 0) {
-            planning.recordNotDone(RULE, shard, "no active node exists that could take over from the stopping nodes");
+            recordNotDone(shard, "no active node exists that could take over from the stopping nodes");
         } else if (!shards.replica(shard, departing).voter()) {
             remove(shard, departing, "is stopping");
         } else if (!transfer(shard) && !grow(shard)) {
@@ -99,9 +88,8 @@ public final class HandOverRule {
     private boolean transfer(int shard) {
         int leader = shards.leader[shard];
         int to = nodes.isActive(leader) ? NodeTable.UNKNOWN : DrainRule.chooseNextLeader(planning, shard);
-        if (to != NodeTable.UNKNOWN && planning.roomFor(RULE, shard)) {
-            planning.transfer(
-                    RULE,
+        if (to != NodeTable.UNKNOWN && roomFor(shard)) {
+            planTransfer(
                     shard,
                     to,
                     nodes.name(leader) + " is stopping, and " + nodes.name(to)
@@ -147,31 +135,28 @@ public final class HandOverRule {
     }
 
     private void add(int shard, int node, @Nullable String refusal, String reason) {
-        if (refusal == null) {
-            planning.add(RULE, votes.addition(shard, node, mayVote(shard, node)), reason);
-        } else {
-            planning.recordNotDone(RULE, shard, refusal);
+        if (!isRefused(shard, refusal)) {
+            plan(votes.addition(shard, node, mayVote(shard, node)), reason);
         }
     }
 
     private void shrink(int shard) {
         int draining = find(shard, nodes::isDeparting);
         if (!nodes.isActive(shards.leader[shard])) {
-            planning.recordNotDone(RULE, shard, "no replica on an active node has caught up enough to lead the shard");
+            recordNotDone(shard, "no replica on an active node has caught up enough to lead the shard");
         } else if (shards.replica(shard, draining).voter()
                 && !planning.keepsQuorum(shard, nodes.isUp(shards.node(shard, draining)))) {
-            planning.recordNotDone(RULE, shard, "removing a replica would risk the shard's quorum");
+            recordNotDone(shard, "removing a replica would risk the shard's quorum");
         } else {
             remove(shard, draining, "is stopping");
         }
     }
 
     private void remove(int shard, int i, String why) {
-        if (planning.roomFor(RULE, shard)) {
+        if (roomFor(shard)) {
             ShardState state = shards.state(shard);
             String node = shards.replica(shard, i).node();
-            planning.add(
-                    RULE,
+            plan(
                     new Operation.RemoveReplica(state.id(), state.epoch(), node),
                     "node " + node + " " + why + ", and " + stayingVoters(shard) + " replicas are on nodes that stay");
         }

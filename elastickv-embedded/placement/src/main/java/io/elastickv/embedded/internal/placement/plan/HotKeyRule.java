@@ -17,17 +17,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Relief for a hot key (spreading its reads and limiting its writes) ends when the shard is no longer hot. Relief
  * also ends when the key causes a much smaller share of the shard's load than is needed to start relief.
  */
-final class HotKeyRule {
+final class HotKeyRule extends PlanRule {
 
-    private static final Rule RULE = Rule.HOT_KEY;
-
-    private final PlanningPass planning;
-    private final ShardTable shards;
     private final PlanSettings.Splitting settings;
 
     HotKeyRule(PlanningPass planning) {
-        this.planning = planning;
-        this.shards = planning.shards;
+        super(Rule.HOT_KEY, planning);
         this.settings = planning.settings.splitting();
     }
 
@@ -45,9 +40,8 @@ final class HotKeyRule {
         }
         for (int s = 0; s < shards.size; s++) {
             HotKey key = shards.load(s).hotKeys().isEmpty() ? null : dominant(s);
-            if (key != null && planning.isFree(s) && isHot(s) && planning.roomFor(RULE, s)) {
-                planning.add(
-                        RULE,
+            if (key != null && planning.isFree(s) && isHot(s) && roomFor(s)) {
+                plan(
                         new Operation.RelieveKey(
                                 shards.state(s).id(), shards.state(s).epoch(), key.slot(), key.key()),
                         "one key in slot " + key.slot() + " carries " + Descriptions.percent(share(s, key))
@@ -93,9 +87,8 @@ final class HotKeyRule {
             }
             double ops = shards.load(shard).opsPerSecond();
             boolean cool = share < settings.endShare() || ops < settings.minOpsPerSecond() / 2;
-            if (cool && planning.isFree(shard) && planning.roomFor(RULE, shard)) {
-                planning.add(
-                        RULE,
+            if (cool && planning.isFree(shard) && roomFor(shard)) {
+                plan(
                         new Operation.EndRelief(
                                 shards.state(shard).id(), shards.state(shard).epoch(), relieved.slot(), relieved.key()),
                         "the key in slot " + relieved.slot() + " now carries " + Descriptions.percent(share)

@@ -31,9 +31,8 @@ import java.util.List;
  * end up with clearly less load than the busier node had before. Every transfer therefore lowers the sum of the squares
  * of the nodes' loads, so an earlier distribution can never recur.
  */
-final class LeaderBalance {
+final class LeaderBalance extends PlanRule {
 
-    private static final Rule RULE = Rule.LEADER_BALANCE;
     /**
      * The minimum benefit of a leadership transfer, as a fraction of the load that the transfer moves. The benefit is
      * {@code max(loadA, loadB)} before the transfer minus the same value afterwards, where A and B are the two nodes.
@@ -44,9 +43,6 @@ final class LeaderBalance {
      */
     private static final double LEAST_PART = 0.5;
 
-    private final PlanningPass planning;
-    private final NodeTable nodes;
-    private final ShardTable shards;
     private final PlanSettings.Balance balance;
     private final double[] one;
     /** The shard of the best transfer that the current search has found. {@link #bestTo} is the target node. */
@@ -77,9 +73,7 @@ final class LeaderBalance {
     }
 
     LeaderBalance(PlanningPass planning) {
-        this.planning = planning;
-        this.nodes = planning.nodes;
-        this.shards = planning.shards;
+        super(Rule.LEADER_BALANCE, planning);
         this.balance = planning.settings.balance();
         this.one = new double[shards.size];
         Arrays.fill(one, 1);
@@ -135,8 +129,7 @@ final class LeaderBalance {
     private void even(Measure measure, double start, double stop) {
         for (int node : descending(measure.ofNode)) {
             if (!planning.mayTransfer()) {
-                planning.recordNotDone(
-                        RULE,
+                recordNotDone(
                         "the " + measure.unit,
                         "budget: the limit on concurrent operations or on transfers per minute is reached");
                 return;
@@ -207,8 +200,7 @@ final class LeaderBalance {
             }
             if (bestReduction <= 0) {
                 if (planned == 0) {
-                    planning.recordNotDone(
-                            RULE,
+                    recordNotDone(
                             "node " + nodes.name(node),
                             "the node's " + measure.unit
                                     + " is above the mean, but no transfer would make a clear difference");
@@ -304,7 +296,7 @@ final class LeaderBalance {
                         + " times the mean; transferring this shard's leadership shifts "
                         + Descriptions.share(measure.ofShard[bestShard] / measure.mean)
                         + " times the mean between them";
-        add(bestShard, bestTo, figures);
+        planTransfer(bestShard, bestTo, figures);
     }
 
     /**
@@ -325,10 +317,10 @@ final class LeaderBalance {
             }
             for (int r = 0; r < shards.replicaCount(s); r++) {
                 if (shards.node(s, r) == to && planning.couldLead(s, r) && hasRoomFor(s, leader, to)) {
-                    if (!planning.roomFor(RULE, s)) {
+                    if (!roomFor(s)) {
                         return;
                     }
-                    add(s, to, nodes.name(to) + " is the shard's preferred leader and has room for the load");
+                    planTransfer(s, to, nodes.name(to) + " is the shard's preferred leader and has room for the load");
                 }
             }
         }
@@ -339,10 +331,6 @@ final class LeaderBalance {
                 ? nodes.load[to] + shards.leadCost[shard]
                         <= Math.max(balance.stop() * planning.meanLoad, nodes.load[from])
                 : nodes.leaders[to] + 1 <= Math.max(nodes.leaders[from], nodes.mean(nodes.leaders) + 1);
-    }
-
-    private void add(int shard, int to, String reason) {
-        planning.transfer(RULE, shard, to, reason);
     }
 
     private List<Integer> descending(double[] metric) {

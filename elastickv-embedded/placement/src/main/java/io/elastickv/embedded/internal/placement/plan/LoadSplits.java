@@ -9,13 +9,8 @@ import java.util.BitSet;
 import java.util.List;
 
 /** Plans the splits with which {@link SpreadRule} takes a part of a shard's load away from an overloaded node. */
-final class LoadSplits {
+final class LoadSplits extends PlanRule {
 
-    private static final Rule RULE = Rule.SPLIT;
-
-    private final PlanningPass planning;
-    private final NodeTable nodes;
-    private final ShardTable shards;
     private final Destinations destinations;
     private final HotKeyRule hotKeys;
     private final PlanSettings.Splitting settings;
@@ -24,9 +19,7 @@ final class LoadSplits {
     private final BitSet indivisible = new BitSet();
 
     LoadSplits(PlanningPass planning, Destinations destinations, HotKeyRule hotKeys) {
-        this.planning = planning;
-        this.nodes = planning.nodes;
-        this.shards = planning.shards;
+        super(Rule.SPLIT, planning);
         this.destinations = destinations;
         this.hotKeys = hotKeys;
         this.settings = planning.settings.splitting();
@@ -57,7 +50,7 @@ final class LoadSplits {
 
     private void refuse(int shard, String reason) {
         indivisible.set(shard);
-        planning.recordNotDone(RULE, shard, reason);
+        recordNotDone(shard, reason);
     }
 
     /**
@@ -88,7 +81,7 @@ final class LoadSplits {
         boolean handsOver = alone && !first.copiesData(shards) && first.worth(nodes, shards) > 0;
         String leader = handsOver ? nodes.name(first.to()) : null;
         Operation split = new Operation.SplitShard(state.id(), state.epoch(), point.childSlots(), leader);
-        planning.add(RULE, split, describe(first, point, handsOver));
+        plan(split, describe(first, point, handsOver));
         planning.spreading.include(split);
         all.forEach(piece -> planning.spreading.include(piece.to()));
         if (!handsOver) {

@@ -32,9 +32,8 @@ import org.jspecify.annotations.Nullable;
  * leadership to the node that leads the larger shard. Meanwhile, the planner rules that run later leave both shards
  * alone.
  */
-final class MergeRule {
+final class MergeRule extends PlanRule {
 
-    private static final Rule RULE = Rule.MERGE;
     private static final int SLOTS = 16384;
 
     /**
@@ -52,21 +51,14 @@ final class MergeRule {
      */
     private static final double EARLY_SHARE = 0.1;
 
-    private final PlanningPass planning;
-    private final NodeTable nodes;
-    private final ShardTable shards;
-    private final Targets targets;
     private final PlanSettings.Merging settings;
     /** For each slot, the index of the cold shard whose range starts at that slot, or -1 if there is none. */
     private final int[] beginningAt = new int[SLOTS + 1];
 
     private int remaining;
 
-    MergeRule(PlanningPass planning, Targets targets) {
-        this.planning = planning;
-        this.nodes = planning.nodes;
-        this.shards = planning.shards;
-        this.targets = targets;
+    MergeRule(PlanningPass planning) {
+        super(Rule.MERGE, planning);
         this.settings = planning.settings.merging();
         this.remaining = planning.shards.size;
         for (RunningOperation running : planning.running) {
@@ -170,18 +162,11 @@ final class MergeRule {
         }
         String shortage = planning.memory.shortageInMerge(left, right);
         if (shortage != null) {
-            planning.recordNotDone(RULE, left, Plan.NotDone.NO_MEMORY + shortage);
+            recordNotDone(left, Plan.NotDone.NO_MEMORY + shortage);
         } else if (shards.leader[left] != shards.leader[right]) {
             followLeader(stays, follows);
-        } else if (planning.roomFor(RULE, left)) {
-            planning.add(
-                    RULE,
-                    new Operation.MergeShards(
-                            shards.state(left).id(),
-                            shards.state(left).epoch(),
-                            shards.state(right).id(),
-                            shards.state(right).epoch()),
-                    describeMerge(left, right));
+        } else if (roomFor(left)) {
+            planMerge(left, right, describeMerge(left, right));
             remaining--;
         }
     }
@@ -201,9 +186,8 @@ final class MergeRule {
     private void followLeader(int stays, int follows) {
         int to = shards.leader[stays];
         for (int i = 0; i < shards.replicaCount(follows); i++) {
-            if (shards.node(follows, i) == to && planning.couldLead(follows, i) && planning.roomFor(RULE, follows)) {
-                planning.transfer(
-                        RULE,
+            if (shards.node(follows, i) == to && planning.couldLead(follows, i) && roomFor(follows)) {
+                planTransfer(
                         follows,
                         to,
                         "the shard is being prepared for a merge with shard "
@@ -236,15 +220,13 @@ final class MergeRule {
                 }
             }
         }
-        String refusal = whyNot(follows, to, size);
-        if (refusal != null) {
-            planning.recordNotDone(RULE, follows, refusal);
+        if (isRefused(follows, whyNot(follows, to, size))) {
             return;
         }
-        planning.add(
-                RULE,
-                new Operation.MoveReplica(
-                        shards.state(follows).id(), shards.state(follows).epoch(), nodes.name(from), nodes.name(to)),
+        planMove(
+                follows,
+                from,
+                to,
                 "the shard is being prepared for a merge with shard "
                         + shards.state(stays).id() + ", which has a replica on " + nodes.name(to)
                         + "; both shards have little load");

@@ -17,18 +17,10 @@ import java.util.stream.IntStream;
  * <p>The surplus replicas are learners (see {@link Votes}), and stay until no node has joined for
  * {@link HandOverRule#NEWCOMER_MILLIS}.
  */
-final class NewcomerRule {
+final class NewcomerRule extends PlanRule {
 
-    private static final Rule RULE = Rule.HAND_OVER;
-
-    private final PlanningPass planning;
-    private final ShardTable shards;
-    private final Targets targets;
-
-    NewcomerRule(PlanningPass planning, Targets targets) {
-        this.planning = planning;
-        this.shards = planning.shards;
-        this.targets = targets;
+    NewcomerRule(PlanningPass planning) {
+        super(Rule.HAND_OVER, planning);
     }
 
     /** Returns the nodes that get a replica of every shard. */
@@ -52,7 +44,7 @@ final class NewcomerRule {
                 if (!shards.isOn(s, node)
                         && planning.isFreeForRepair(s)
                         && planning.hasQuorum(s)
-                        && planning.nodes.isUp(shards.leader[s])) {
+                        && nodes.isUp(shards.leader[s])) {
                     copy(s, node);
                 }
             }
@@ -61,18 +53,16 @@ final class NewcomerRule {
 
     private void copy(int shard, int node) {
         ShardState state = shards.state(shard);
-        String name = planning.nodes.name(node);
+        String name = nodes.name(node);
         String refusal = targets.fitsAmply(shard, node, state.sizeBytes())
                 ? planning.budgets.refusesMove(shards.leader[shard], node, state.sizeBytes())
                 : "the new node " + name + " has no room to spare for an additional replica";
-        if (refusal != null) {
-            planning.recordNotDone(RULE, shard, refusal);
+        if (isRefused(shard, refusal)) {
             return;
         }
         boolean needsVoter = planning.voters(shard) < planning.settings.replicationFactor();
-        planning.add(
-                RULE,
-                planning.votes.addition(shard, node, needsVoter && planning.votes.mayVote(shard, node)),
+        plan(
+                votes.addition(shard, node, needsVoter && votes.mayVote(shard, node)),
                 name + " is new and fetches " + Descriptions.bytes(state.sizeBytes())
                         + " now, so that the next node to stop has nothing left to copy");
     }

@@ -28,19 +28,19 @@ public final class Planner {
      */
     public static Plan plan(CatalogView catalog, Loads loads, long nowMillis) {
         PlanningPass planning = new PlanningPass(catalog, loads, nowMillis);
-        Targets targets = new Targets(planning);
-        new HandOverRule(planning, targets).apply();
-        new ReplicationRule(planning, targets).apply();
-        new NewcomerRule(planning, targets).apply();
-        new ZoneRule(planning, targets).apply();
-        new DrainRule(planning, targets).apply();
+
+        new HandOverRule(planning).apply();
+        new ReplicationRule(planning).apply();
+        new NewcomerRule(planning).apply();
+        new ZoneRule(planning).apply();
+        new DrainRule(planning).apply();
         HotKeyRule hotKeys = new HotKeyRule(planning);
         hotKeys.apply();
-        SpreadRule.apply(planning, targets, hotKeys);
-        new MergeRule(planning, targets).apply();
+        SpreadRule.apply(planning, hotKeys);
+        new MergeRule(planning).apply();
         new LeaderBalance(planning).apply();
         new SplitRule(planning, hotKeys).apply();
-        new ReplicaBalance(planning, targets).apply();
+        new ReplicaBalance(planning).apply();
         new UndoSplitRule(planning).apply();
         return planning.toPlan();
     }

@@ -46,6 +46,7 @@ final class PlanningPass {
     final BudgetTracker budgets;
     final MemoryTracker memory;
     final Votes votes;
+    final Targets targets;
     /** The operations in progress. */
     final List<RunningOperation> running;
     /** The mean load of an active node. */
@@ -90,6 +91,7 @@ final class PlanningPass {
         this.meanLoad = nodes.mean(nodes.load);
         this.loaded = meanLoad >= settings.costs().minNodeNanos() && meanLoad > 0;
         this.shortage = new Shortage(nodes, shards, loads, settings.balance(), spreading);
+        this.targets = new Targets(this);
     }
 
     /**
@@ -107,16 +109,6 @@ final class PlanningPass {
             remembered += recent && past.operation() instanceof Operation.TransferLeader ? 1 : 0;
         }
         return Math.max(stamped, remembered);
-    }
-
-    /**
-     * Adds a leadership transfer from the shard's current leader. The caller must have checked that the limits in
-     * {@link #budgets} allow another operation.
-     */
-    void transfer(Rule rule, int shard, int to, String reason) {
-        ShardState state = shards.state(shard);
-        String from = nodes.name(shards.leader[shard]);
-        add(rule, new Operation.TransferLeader(state.id(), state.epoch(), from, nodes.name(to)), reason);
     }
 
     /**
@@ -162,7 +154,7 @@ final class PlanningPass {
     }
 
     void recordNotDone(Rule rule, int shard, String reason) {
-        recordNotDone(rule, name(shard), reason);
+        recordNotDone(rule, "shard " + shards.state(shard).id(), reason);
     }
 
     /**
@@ -253,10 +245,6 @@ final class PlanningPass {
     }
 
     // Queries about shards that the rules share.
-
-    String name(int shard) {
-        return "shard " + shards.state(shard).id();
-    }
 
     /**
      * Returns whether a planner rule may plan an operation on the shard. A shard is unavailable while another operation
@@ -476,10 +464,7 @@ final class PlanningPass {
             part /= loads.total();
         }
         lead(shards.leadCost[shard] * part, shards.steadiness[shard], shards.leader[shard], to);
-        int count = 0;
-        for (SlotRange range : slots) {
-            count += range.size();
-        }
+        int count = slots.stream().mapToInt(SlotRange::size).sum();
         if (shards.leader[shard] != NodeTable.UNKNOWN) {
             nodes.slotsLed[shards.leader[shard]] -= count;
         }

@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.placement.plan;
 
 import io.elastickv.embedded.internal.placement.plan.model.Descriptions;
-import io.elastickv.embedded.internal.placement.plan.model.Operation;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
 import io.elastickv.embedded.internal.placement.plan.model.Rule;
 import io.elastickv.embedded.internal.placement.plan.model.ShardState;
@@ -18,9 +17,7 @@ import java.util.List;
  * spread over the zones as before. Each move lowers the maximum of the two nodes' replica counts, so replicas cannot
  * move in a cycle.
  */
-final class ReplicaBalance {
-
-    private static final Rule RULE = Rule.COUNT_BALANCE;
+final class ReplicaBalance extends PlanRule {
 
     /**
      * The fixed cost of moving a replica, expressed as a number of bytes that is added to the shard's size. The cost
@@ -35,10 +32,6 @@ final class ReplicaBalance {
      */
     private static final long POSTPONED_MILLIS = 600_000;
 
-    private final PlanningPass planning;
-    private final NodeTable nodes;
-    private final ShardTable shards;
-    private final Targets targets;
     private final PlanSettings.Balance balance;
     private final double[] count;
     private final double mean;
@@ -48,11 +41,8 @@ final class ReplicaBalance {
     private int bestTo;
     private double bestScore;
 
-    ReplicaBalance(PlanningPass planning, Targets targets) {
-        this.planning = planning;
-        this.nodes = planning.nodes;
-        this.shards = planning.shards;
-        this.targets = targets;
+    ReplicaBalance(PlanningPass planning) {
+        super(Rule.COUNT_BALANCE, planning);
         this.balance = planning.settings.balance();
         this.count = nodes.replicas;
         this.mean = nodes.mean(count);
@@ -70,13 +60,11 @@ final class ReplicaBalance {
             return;
         }
         if (planning.awaitsHandOvers()) {
-            planning.recordNotDone(
-                    RULE, "the number of replicas", "balancing is paused while disposable nodes are being replaced");
+            recordNotDone("the number of replicas", "balancing is paused while disposable nodes are being replaced");
             return;
         }
         if (awaitsSpreading()) {
-            planning.recordNotDone(
-                    RULE,
+            recordNotDone(
                     "the number of replicas",
                     "balancing the number of replicas is postponed until the load of a saturated node has been"
                             + " spread to other nodes");
@@ -134,7 +122,7 @@ final class ReplicaBalance {
     private boolean hasRoom() {
         String refusal = planning.budgets.refusesMove(0);
         if (refusal != null) {
-            planning.recordNotDone(RULE, "the number of replicas", refusal);
+            recordNotDone("the number of replicas", refusal);
         }
         return refusal == null;
     }
@@ -155,8 +143,7 @@ final class ReplicaBalance {
             planned++;
         }
         if (planned == 0) {
-            planning.recordNotDone(
-                    RULE,
+            recordNotDone(
                     "node " + nodes.name(from),
                     "the node is above the mean, but no move would make a clear difference");
         }
@@ -261,9 +248,10 @@ final class ReplicaBalance {
 
     private void move(int from) {
         ShardState state = shards.state(bestShard);
-        planning.add(
-                RULE,
-                new Operation.MoveReplica(state.id(), state.epoch(), nodes.name(from), nodes.name(bestTo)),
+        planMove(
+                bestShard,
+                from,
+                bestTo,
                 nodes.name(from) + " has " + Descriptions.count(count[from]) + " replicas, " + nodes.name(bestTo)
                         + " has " + Descriptions.count(count[bestTo]) + ", and the mean is " + Descriptions.share(mean)
                         + "; moving this replica copies " + Descriptions.bytes(state.sizeBytes()));

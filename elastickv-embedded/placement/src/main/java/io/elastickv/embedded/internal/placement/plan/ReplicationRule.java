@@ -17,23 +17,12 @@ import java.util.List;
  * period. When a replica is replaced, the new replica becomes a voter before the old replica is removed. The shards
  * that are closest to losing their quorum are repaired first.
  */
-final class ReplicationRule {
+final class ReplicationRule extends PlanRule {
 
-    private static final Rule RULE = Rule.REPLICATION;
-
-    private final PlanningPass planning;
-    private final NodeTable nodes;
-    private final ShardTable shards;
-    private final Targets targets;
-    private final Votes votes;
     private final int factor;
 
-    ReplicationRule(PlanningPass planning, Targets targets) {
-        this.planning = planning;
-        this.nodes = planning.nodes;
-        this.shards = planning.shards;
-        this.targets = targets;
-        this.votes = planning.votes;
+    ReplicationRule(PlanningPass planning) {
+        super(Rule.REPLICATION, planning);
         this.factor = planning.settings.replicationFactor();
     }
 
@@ -49,8 +38,7 @@ final class ReplicationRule {
         cases.sort(Comparator.comparingInt(Case::spare).thenComparingInt(Case::shard));
         for (Case one : cases) {
             if (one.spare < 0) {
-                planning.recordNotDone(
-                        RULE,
+                recordNotDone(
                         one.shard,
                         "the shard has no quorum and cannot be repaired until its nodes return; restart those nodes");
             } else {
@@ -105,10 +93,9 @@ final class ReplicationRule {
         } else if (present + standby.size() < factor) {
             addTo(shard, present + standby.size());
         } else if (present < factor) {
-            planning.recordNotDone(RULE, shard, "a replica gets its vote when the new nodes have run for 3 minutes");
+            recordNotDone(shard, "a replica gets its vote when the new nodes have run for 3 minutes");
         } else if (!planning.newcomers.isEmpty()) {
-            planning.recordNotDone(
-                    RULE,
+            recordNotDone(
                     shard,
                     "the surplus replicas stay while a disposable node is new, because another node may stop soon");
         } else if (present > factor) {
@@ -125,17 +112,16 @@ final class ReplicationRule {
                     shard,
                     node,
                     "node " + nodes.name(node) + " is established, and can take its share of the replicas");
-        } else if (planning.roomFor(RULE, shard)) {
-            planning.add(
-                    RULE,
+        } else if (roomFor(shard)) {
+            plan(
                     new Operation.RemoveReplica(id(shard), epoch(shard), nodes.name(node)),
                     "the non-voting replica on " + nodes.name(node) + " is not needed");
         }
     }
 
     private void promote(int shard, int node, String reason) {
-        if (planning.roomFor(RULE, shard)) {
-            planning.add(RULE, votes.addition(shard, node, true), reason);
+        if (roomFor(shard)) {
+            plan(votes.addition(shard, node, true), reason);
         }
     }
 
@@ -156,12 +142,10 @@ final class ReplicationRule {
         if (refusal == null && !planning.budgets.roomOutOf(shards.leader[shard])) {
             refusal = "budget: the leader's node has reached its limit of outgoing snapshots";
         }
-        if (refusal != null) {
-            planning.recordNotDone(RULE, shard, refusal);
+        if (isRefused(shard, refusal)) {
             return;
         }
-        planning.add(
-                RULE,
+        plan(
                 new Operation.AddReplica(id(shard), epoch(shard), nodes.name(node)),
                 "the shard has too few voting replicas, and node " + nodes.name(node)
                         + " has a non-voting replica (a learner) that is left over from an earlier operation and can"
@@ -169,15 +153,12 @@ final class ReplicationRule {
     }
 
     private void replace(int shard, int lost, int present) {
-        String refusal = targets.choose(shard, shards.node(shard, lost));
-        if (refusal != null) {
-            planning.recordNotDone(RULE, shard, refusal);
+        if (isRefused(shard, targets.choose(shard, shards.node(shard, lost)))) {
             return;
         }
         String to = nodes.name(targets.chosen());
         String dead = nameOf(shard, lost);
-        planning.add(
-                RULE,
+        plan(
                 new Operation.ReplaceDeadReplica(id(shard), epoch(shard), dead, to),
                 "node " + dead + " " + absence(shard, lost) + ", and " + present + " of " + factor
                         + " replicas are left; to create the replacement replica, node " + to + " fetches "
@@ -196,14 +177,11 @@ final class ReplicationRule {
     }
 
     private void addTo(int shard, int present) {
-        String refusal = targets.choose(shard, NodeTable.UNKNOWN);
-        if (refusal != null) {
-            planning.recordNotDone(RULE, shard, refusal);
+        if (isRefused(shard, targets.choose(shard, NodeTable.UNKNOWN))) {
             return;
         }
         String to = nodes.name(targets.chosen());
-        planning.add(
-                RULE,
+        plan(
                 votes.addition(shard, targets.chosen(), votes.mayVote(shard, targets.chosen())),
                 "the shard has " + present + " of " + factor + " replicas; " + to + " has the most room and fetches "
                         + Descriptions.bytes(shards.state(shard).sizeBytes()));
@@ -238,10 +216,8 @@ final class ReplicationRule {
             }
         }
         if (worst < 0) {
-            planning.recordNotDone(
-                    RULE,
-                    shard,
-                    "none of the shard's " + present + " replicas can be removed without risking its quorum");
+            recordNotDone(
+                    shard, "none of the shard's " + present + " replicas can be removed without risking its quorum");
             return;
         }
         remove(
@@ -255,11 +231,11 @@ final class ReplicationRule {
         int node = shards.node(shard, i);
         boolean voter = shards.replica(shard, i).voter();
         if (node != NodeTable.UNKNOWN && node == shards.leader[shard]) {
-            planning.recordNotDone(RULE, shard, "the replica to be removed is still the leader");
+            recordNotDone(shard, "the replica to be removed is still the leader");
         } else if (voter && !planning.keepsQuorum(shard, nodes.isUp(node))) {
-            planning.recordNotDone(RULE, shard, "removing a replica would risk the shard's quorum");
-        } else if (planning.roomFor(RULE, shard)) {
-            planning.add(RULE, new Operation.RemoveReplica(id(shard), epoch(shard), nameOf(shard, i)), reason);
+            recordNotDone(shard, "removing a replica would risk the shard's quorum");
+        } else if (roomFor(shard)) {
+            plan(new Operation.RemoveReplica(id(shard), epoch(shard), nameOf(shard, i)), reason);
         }
     }
 

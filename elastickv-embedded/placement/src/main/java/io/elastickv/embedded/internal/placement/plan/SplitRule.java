@@ -18,9 +18,8 @@ import io.elastickv.embedded.internal.placement.plan.model.ShardState;
  * Only the total load matters on such a node. A split would raise that load, because more shards mean smaller, less
  * efficient request batches.
  */
-final class SplitRule {
+final class SplitRule extends PlanRule {
 
-    private static final Rule RULE = Rule.SPLIT;
     /**
      * Decides between splitting a shard and transferring its leadership. To even out two nodes, some fraction of the
      * work of leading the shard has to move. If that fraction is below this threshold, the fraction is split off as a
@@ -40,17 +39,12 @@ final class SplitRule {
      */
     private static final double LEAST_LED = 0.25;
 
-    private final PlanningPass planning;
-    private final NodeTable nodes;
-    private final ShardTable shards;
     private final HotKeyRule hotKeys;
     private final PlanSettings.Splitting settings;
     private final PlanSettings.Balance balance;
 
     SplitRule(PlanningPass planning, HotKeyRule hotKeys) {
-        this.planning = planning;
-        this.nodes = planning.nodes;
-        this.shards = planning.shards;
+        super(Rule.SPLIT, planning);
         this.hotKeys = hotKeys;
         this.settings = planning.settings.splitting();
         this.balance = planning.settings.balance();
@@ -166,11 +160,11 @@ final class SplitRule {
             point = SplitPoint.inTheMiddle(shards.state(shard).slots());
         }
         if (point == null) {
-            planning.recordNotDone(RULE, shard, "the shard is too large, but has a single slot and cannot be split");
+            recordNotDone(shard, "the shard is too large, but has a single slot and cannot be split");
             return;
         }
         split(
-                RULE,
+                Rule.SPLIT,
                 shard,
                 point,
                 chooseChildLeader(shard, point.part()),

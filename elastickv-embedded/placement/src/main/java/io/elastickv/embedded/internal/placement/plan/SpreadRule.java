@@ -25,9 +25,7 @@ import org.jspecify.annotations.Nullable;
  * the maximum of their loads. Each shift therefore also lowers the sum of the squares of all nodes' loads, and that sum
  * cannot fall forever.
  */
-final class SpreadRule {
-
-    private static final Rule RULE = Rule.LOAD_BALANCE;
+final class SpreadRule extends PlanRule {
 
     /**
      * The factor that lowers the score of a load shift if the shift would overload the receiving node. Such a shift is
@@ -52,9 +50,6 @@ final class SpreadRule {
      */
     private static final int MOST_DELAYED = 64;
 
-    private final PlanningPass planning;
-    private final NodeTable nodes;
-    private final ShardTable shards;
     private final PlanSettings.Balance balance;
     private final double mean;
     private final Destinations destinations;
@@ -72,17 +67,15 @@ final class SpreadRule {
     /** The saturated nodes that give up load only because an earlier pass has begun to spread their load. */
     private final BitSet finishing = new BitSet();
 
-    private SpreadRule(PlanningPass planning, Targets targets, HotKeyRule hotKeys) {
-        this.planning = planning;
-        this.nodes = planning.nodes;
-        this.shards = planning.shards;
+    private SpreadRule(PlanningPass planning, HotKeyRule hotKeys) {
+        super(Rule.LOAD_BALANCE, planning);
         this.balance = planning.settings.balance();
         this.mean = planning.meanLoad;
-        this.destinations = new Destinations(planning, targets);
+        this.destinations = new Destinations(planning);
         this.splits = new LoadSplits(planning, destinations, hotKeys);
     }
 
-    static void apply(PlanningPass planning, Targets targets, HotKeyRule hotKeys) {
+    static void apply(PlanningPass planning, HotKeyRule hotKeys) {
         if (!planning.loaded || planning.nodes.activeCount < 2) {
             return;
         }
@@ -90,9 +83,11 @@ final class SpreadRule {
             recordWhyNotSpread(planning);
         } else if (UnsettledLoads.exist(planning)) {
             planning.recordNotDone(
-                    RULE, "the load", "the loads are not known yet after a split, an election or a sudden change");
+                    Rule.LOAD_BALANCE,
+                    "the load",
+                    "the loads are not known yet after a split, an election or a sudden change");
         } else {
-            new SpreadRule(planning, targets, hotKeys).spread();
+            new SpreadRule(planning, hotKeys).spread();
         }
     }
 
@@ -103,7 +98,7 @@ final class SpreadRule {
             if (nodes.isUp(n) && share > planning.settings.balance().start()) {
                 String why = "the node carries " + Descriptions.share(share) + " times the mean load, but "
                         + planning.shortage.whyNot(n);
-                planning.recordNotDone(RULE, "node " + nodes.name(n), why);
+                planning.recordNotDone(Rule.LOAD_BALANCE, "node " + nodes.name(n), why);
             }
         }
     }
@@ -125,12 +120,11 @@ final class SpreadRule {
             if (best == null) {
                 sources.clear(from);
                 if (isOverloaded(from)) {
-                    planning.recordNotDone(
-                            RULE,
+                    recordNotDone(
                             "node " + nodes.name(from),
                             "the node's load is above the mean, but no operation would make a clear difference");
                 }
-            } else if (!planning.roomFor(RULE, best.shard())) {
+            } else if (!roomFor(best.shard())) {
                 return;
             } else if (best.part() < 1) {
                 splits.split(best.shard());
@@ -235,9 +229,7 @@ final class SpreadRule {
      */
     private boolean shiftWhole(Shift shift) {
         int shard = shift.shard();
-        String refusal = refusalOf(shift);
-        if (refusal != null) {
-            planning.recordNotDone(RULE, shard, refusal);
+        if (isRefused(shard, refusalOf(shift))) {
             shards.busy[shard] = true;
             shift.expect(nodes, shards);
             return false;
@@ -268,7 +260,7 @@ final class SpreadRule {
     }
 
     private void add(Operation operation, String reason) {
-        planning.add(RULE, operation, reason);
+        plan(operation, reason);
         planning.spreading.include(operation);
     }
 }

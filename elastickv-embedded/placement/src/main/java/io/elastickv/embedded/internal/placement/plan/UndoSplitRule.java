@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.placement.plan;
 
-import io.elastickv.embedded.internal.placement.plan.model.Operation;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
 import io.elastickv.embedded.internal.placement.plan.model.Rule;
 import io.elastickv.embedded.internal.placement.plan.model.ShardStamps;
@@ -19,25 +18,22 @@ import java.util.Map;
  * <p>The rule merges one pair of shards at a time. A merge moves the keys of one shard into the other, and those keys
  * are unavailable during the move. The shard whose keys move must therefore be small.
  */
-final class UndoSplitRule {
+final class UndoSplitRule extends PlanRule {
 
     /**
      * The maximum amount of data that a merge may move. This much data can pass through a Raft log in about one second.
      */
     private static final long MAX_MOVED_BYTES = 64L << 20;
 
-    private final PlanningPass planning;
-    private final ShardTable shards;
     private final PlanSettings.Merging settings;
 
     UndoSplitRule(PlanningPass planning) {
-        this.planning = planning;
-        this.shards = planning.shards;
+        super(Rule.MERGE, planning);
         this.settings = planning.settings.merging();
     }
 
     void apply() {
-        if (!planning.isQuiet() || planning.nodes.anyDeparting || shards.size <= settings.minShards()) {
+        if (!planning.isQuiet() || nodes.anyDeparting || shards.size <= settings.minShards()) {
             return;
         }
         Map<Integer, Integer> beginningAt = new HashMap<>();
@@ -50,13 +46,11 @@ final class UndoSplitRule {
             Integer right = isAtRest(left)
                     ? beginningAt.get(shards.state(left).slots().get(0).last() + 1)
                     : null;
-            if (right != null && spreadNothing(left, right) && planning.roomFor(Rule.MERGE, left)) {
-                ShardState one = shards.state(left);
-                ShardState other = shards.state(right);
-                planning.add(
-                        Rule.MERGE,
-                        new Operation.MergeShards(one.id(), one.epoch(), other.id(), other.epoch()),
-                        "this shard and shard " + other.id()
+            if (right != null && spreadNothing(left, right) && roomFor(left)) {
+                planMerge(
+                        left,
+                        right,
+                        "this shard and shard " + shards.state(right).id()
                                 + " have the same leader and replicas, so their split does not spread any load");
                 return;
             }
@@ -88,8 +82,8 @@ final class UndoSplitRule {
                 && state.relieved().isEmpty()
                 && planning.isHealthy(shard)
                 && planning.shortage.couldDouble(shards.leader[shard])
-                && planning.nodes.name(shards.leader[shard]).equals(state.preferredLeader())
-                && planning.nodes.load[shards.leader[shard]]
+                && nodes.name(shards.leader[shard]).equals(state.preferredLeader())
+                && nodes.load[shards.leader[shard]]
                         <= planning.settings.balance().stop() * planning.meanLoad;
     }
 

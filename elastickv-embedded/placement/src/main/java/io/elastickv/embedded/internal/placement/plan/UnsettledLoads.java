@@ -34,18 +34,14 @@ final class UnsettledLoads {
         ShardTable shards = planning.shards;
         double noticeable = planning.settings.balance().gain() * planning.meanLoad;
         for (int s = 0; s < shards.size; s++) {
-            if ((shards.leader[s] == NodeTable.UNKNOWN && shards.leadCost[s] > noticeable && canElect(planning, s))
+            // Without a quorum, waiting for a leader could take any length of time.
+            if ((shards.leader[s] == NodeTable.UNKNOWN && shards.leadCost[s] > noticeable && planning.hasQuorum(s))
                     || (!planning.hasPassed(shards.state(s).stamps().splitMillis(), LONGEST_MILLIS)
                             && !isReportedAsSplit(shards, s))) {
                 return true;
             }
         }
         return false;
-    }
-
-    /** Returns whether the shard has a quorum. Without a quorum, waiting for a leader could take any length of time. */
-    private static boolean canElect(PlanningPass planning, int shard) {
-        return planning.healthyVoters(shard) >= PlanningPass.majority(planning.voters(shard));
     }
 
     private static boolean isReportedAsSplit(ShardTable shards, int shard) {

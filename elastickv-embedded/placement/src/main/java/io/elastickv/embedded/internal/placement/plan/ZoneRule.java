@@ -1,26 +1,15 @@
 package io.elastickv.embedded.internal.placement.plan;
 
-import io.elastickv.embedded.internal.placement.plan.model.Operation;
 import io.elastickv.embedded.internal.placement.plan.model.Rule;
 
 /**
  * Spreads the replicas of each shard over the zones. A replica moves from zone A to zone B if A holds at least two more
  * of the shard's replicas than B. Zone B must have a node that can take the replica.
  */
-final class ZoneRule {
+final class ZoneRule extends PlanRule {
 
-    private static final Rule RULE = Rule.ZONES;
-
-    private final PlanningPass planning;
-    private final NodeTable nodes;
-    private final ShardTable shards;
-    private final Targets targets;
-
-    ZoneRule(PlanningPass planning, Targets targets) {
-        this.planning = planning;
-        this.nodes = planning.nodes;
-        this.shards = planning.shards;
-        this.targets = targets;
+    ZoneRule(PlanningPass planning) {
+        super(Rule.ZONES, planning);
     }
 
     void apply() {
@@ -40,30 +29,26 @@ final class ZoneRule {
             return;
         }
         if (!planning.isHealthy(shard)) {
-            planning.recordNotDone(
-                    RULE,
-                    shard,
-                    "the shard's replicas are spread unevenly over the zones, but a replica does not answer");
+            recordNotDone(
+                    shard, "the shard's replicas are spread unevenly over the zones, but a replica does not answer");
             return;
         }
         int before = targets.inZone(shard, nodes.zone[from], NodeTable.UNKNOWN);
         if (!hasBetter(shard, from, before)) {
             return;
         }
-        String refusal = targets.choose(shard, from);
-        if (refusal != null) {
-            planning.recordNotDone(RULE, shard, refusal);
+        if (isRefused(shard, targets.choose(shard, from))) {
             return;
         }
         int to = targets.chosen();
-        if (!planning.votes.mayReplaceVoter(shard, to)) {
-            planning.recordNotDone(RULE, shard, "the move waits until the new nodes have run for 3 minutes");
+        if (!votes.mayReplaceVoter(shard, to)) {
+            recordNotDone(shard, "the move waits until the new nodes have run for 3 minutes");
             return;
         }
-        planning.add(
-                RULE,
-                new Operation.MoveReplica(
-                        shards.state(shard).id(), shards.state(shard).epoch(), nodes.name(from), nodes.name(to)),
+        planMove(
+                shard,
+                from,
+                to,
                 "zone " + nodes.state(from).zone() + " has " + before + " of the shard's replicas, and zone "
                         + nodes.state(to).zone() + " has "
                         + targets.inZone(shard, nodes.zone[to], NodeTable.UNKNOWN));
