@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -210,18 +211,13 @@ public final class ClusterLayout {
 
     /** Returns whether {@code nodeId} identifies the current or a former data directory of {@code node}. */
     public boolean knows(String node, String nodeId) {
-        Member known = new Member(node, "", 0, nodeId);
-        return isOf(members, known)
-                || isOf(members(), known)
+        Predicate<Member> matches =
+                member -> member.name().equals(node) && member.nodeId().equals(nodeId);
+        return members.stream().anyMatch(matches)
+                || members().stream().anyMatch(matches)
                 || replacements.stream()
                         .anyMatch(replacement -> replacement.node().equals(node)
                                 && replacement.nodeId().equals(nodeId));
-    }
-
-    private static boolean isOf(List<Member> members, Member known) {
-        return members.stream()
-                .anyMatch(member ->
-                        member.name().equals(known.name()) && member.nodeId().equals(known.nodeId()));
     }
 
     /**
@@ -277,8 +273,7 @@ public final class ClusterLayout {
             all.put(one.node() + ' ' + one.nodeId(), one);
         }
         for (DirectoryReplacement one : others) {
-            if (member(one.node()).isPresent()
-                    || members.stream().anyMatch(initial -> initial.name().equals(one.node()))) {
+            if (member(one.node()).isPresent() || initialMember(one.node()) != null) {
                 all.merge(one.node() + ' ' + one.nodeId(), one, (a, b) -> a.since() >= b.since() ? a : b);
             }
         }

@@ -27,40 +27,38 @@ import java.util.List;
  * <p>When a merge has moved all slots out of the source shard, the empty shard is removed from the cluster's metadata.
  * Its replicas are deleted afterwards.
  */
-final class MergeSteps implements Steps {
+final class MergeSteps extends Steps {
+    private final Operation.MergeShards merge;
 
-    @Override
-    public CatalogOperation.At begin(Operation operation, CatalogEdit edit, long now) {
-        return CatalogOperation.At.first(Phase.MEASURE, now);
+    MergeSteps(CatalogOperation operation, DriverContext context, StepAttempt attempt) {
+        super(operation, context, attempt);
+        this.merge = (Operation.MergeShards) operation.operation();
     }
 
     @Override
-    public StepResult step(CatalogOperation operation, DriverContext context, StepAttempt attempt) {
-        Operation.MergeShards merge = (Operation.MergeShards) operation.operation();
+    StepResult step() {
         CatalogShard left = context.catalog().group(merge.shard());
         CatalogShard right = context.catalog().group(merge.right());
         if (left == null) {
             return StepResult.failed("there is no shard " + merge.shard(), edit -> {});
         }
-        return switch (operation.at().phase()) {
-            case MEASURE -> right == null ? StepResult.STAY : measure(operation, left, right, context, attempt);
-            case GIVE -> right == null ? StepResult.STAY : give(operation, left, right, context, attempt);
-            case ABSORB -> right == null ? StepResult.STAY : absorb(operation, left, right, context, attempt);
-            case DROP -> drop(operation, merge, context, attempt);
-            default -> delete(merge, context, attempt);
+        return switch (at.phase()) {
+            case MEASURE -> right == null ? StepResult.STAY : measure(left, right);
+            case GIVE -> right == null ? StepResult.STAY : give(left, right);
+            case ABSORB -> right == null ? StepResult.STAY : absorb(left, right);
+            case DROP -> drop();
+            default -> delete();
         };
     }
 
     @Override
-    public StepResult abort(CatalogOperation operation, DriverContext context, StepAttempt attempt, String why) {
-        Operation.MergeShards merge = (Operation.MergeShards) operation.operation();
+    StepResult abort(String why) {
         CatalogShard right = context.catalog().group(merge.right());
-        return switch (operation.at().phase()) {
-            case MEASURE -> aborted(operation, context, why);
+        return switch (at.phase()) {
+            case MEASURE -> aborted(why);
             case GIVE -> {
-                CatalogShard whole =
-                        right == null ? null : Steps.fence(right, operation.at().epoch(), context);
-                yield whole == null ? StepResult.STAY : aborted(operation, whole, context, why);
+                CatalogShard whole = right == null ? null : fence(right);
+                yield whole == null ? StepResult.STAY : aborted(whole, why);
             }
             // The merge cannot be aborted in these phases, because the source shard has already stopped serving some
             // slots. Two things must still happen: the target shard must take over those slots, and the source shard
@@ -70,51 +68,42 @@ final class MergeSteps implements Steps {
                 StepResult.done(
                         "all slots are merged, but some replicas of shard " + merge.right()
                                 + " have not been deleted yet: " + why,
-                        edit -> merged(edit, merge, context));
+                        this::merged);
         };
     }
 
     @Override
-    public StepResult giveWay(CatalogOperation operation, DriverContext context, StepAttempt attempt, String why) {
-        boolean inTheWay = operation.at().phase() == Phase.MEASURE && context.awaitsHandOver(operation.operation());
-        return inTheWay ? abort(operation, context, attempt, why) : StepResult.STAY;
+    StepResult giveWay(String why) {
+        boolean inTheWay = at.phase() == Phase.MEASURE && context.awaitsHandOver(operation.operation());
+        return inTheWay ? abort(why) : StepResult.STAY;
     }
 
     @Override
-    public boolean isHalfDone(CatalogOperation operation) {
-        Phase phase = operation.at().phase();
-        return operation.at().number() > 1 && (phase == Phase.MEASURE || phase == Phase.GIVE);
+    boolean isHalfDone() {
+        Phase phase = at.phase();
+        return at.number() > 1 && (phase == Phase.MEASURE || phase == Phase.GIVE);
     }
 
-    private StepResult aborted(CatalogOperation operation, DriverContext context, String why) {
-        return isHalfDone(operation)
+    private StepResult aborted(String why) {
+        return isHalfDone()
                 ? StepResult.failed(
                         "only some slots are merged, and the remaining slots stay in the right shard: " + why,
-                        edit -> stampBoth(edit, operation, context.now()))
-                : StepResult.undone(why, edit -> stampBoth(edit, operation, context.now()));
+                        this::stampFailure)
+                : StepResult.undone(why, this::stampFailure);
     }
 
-    private StepResult aborted(CatalogOperation operation, CatalogShard right, DriverContext context, String why) {
-        StepResult end = aborted(operation, context, why);
+    private StepResult aborted(CatalogShard right, String why) {
+        StepResult end = aborted(why);
         return new StepResult(end.next(), end.outcome(), end.why(), edit -> {
             edit.put(right);
             end.change().accept(edit);
         });
     }
 
-    private static void stampBoth(CatalogEdit edit, CatalogOperation operation, long now) {
-        operation.operation().groups().forEach(shard -> Steps.stampFailure(edit, shard, now));
-    }
-
-    private StepResult measure(
-            CatalogOperation operation,
-            CatalogShard left,
-            CatalogShard right,
-            DriverContext context,
-            StepAttempt attempt) {
-        Ownership owned = context.actions().ownership(right.id());
+    private StepResult measure(CatalogShard left, CatalogShard right) {
+        Ownership owned = actions.ownership(right.id());
         if (owned == null) {
-            attempt.recordAnswer(Answer.noLeader("shard " + right.id() + " does not answer"), context.now());
+            recordAnswer(Answer.noLeader("shard " + right.id() + " does not answer"));
             return StepResult.STAY;
         }
         Ownership.Given given = owned.given();
@@ -122,7 +111,7 @@ final class MergeSteps implements Steps {
             // The source shard still stores the data of slots that it handed over in an earlier merge. That merge moved
             // those slots successfully, but was aborted before it deleted the old copy. The cluster's metadata already
             // lists another shard as their owner, so delete the copy now.
-            attempt.recordAnswer(context.actions().drop(right.id(), given.epoch()), context.now());
+            recordAnswer(actions.drop(right.id(), given.epoch()));
             return StepResult.STAY;
         }
         if (given != null) {
@@ -131,66 +120,47 @@ final class MergeSteps implements Steps {
             boolean fits = given.to() == left.id()
                     && given.slots().first() == right.slots().first();
             return fits
-                    ? StepResult.to(
-                            operation.at().then(Phase.ABSORB, context.now()).moving(given.epoch(), given.slots()))
+                    ? StepResult.to(at.then(Phase.ABSORB, context.now()).moving(given.epoch(), given.slots()))
                     : StepResult.STAY;
         }
-        Actions.Measure measured =
-                context.actions().measure(right.id(), right.slots().first());
-        Answer answer = attempt.recordAnswer(measured.answer(), context.now());
+        Actions.Measure measured = actions.measure(right.id(), right.slots().first());
+        Answer answer = recordAnswer(measured.answer());
         return switch (answer.state()) {
             case DONE -> {
                 int last = Math.min(measured.last(), right.slots().last());
                 SlotRange piece = new SlotRange(right.slots().first(), last);
                 long epoch = Math.max(left.epoch(), right.epoch()) + 1;
-                yield StepResult.to(
-                        operation.at().then(Phase.GIVE, context.now()).moving(epoch, piece));
+                yield StepResult.to(at.then(Phase.GIVE, context.now()).moving(epoch, piece));
             }
-            case REFUSED -> aborted(operation, context, answer.text());
+            case REFUSED -> aborted(answer.text());
             default -> StepResult.STAY;
         };
     }
 
-    private StepResult give(
-            CatalogOperation operation,
-            CatalogShard left,
-            CatalogShard right,
-            DriverContext context,
-            StepAttempt attempt) {
-        CatalogOperation.At at = operation.at();
-        Answer answer = attempt.recordAnswer(
-                context.actions().give(right.id(), right.epoch(), at.epoch(), piece(at), left.id()), context.now());
+    private StepResult give(CatalogShard left, CatalogShard right) {
+        Answer answer = recordAnswer(actions.give(right.id(), right.epoch(), at.epoch(), piece(), left.id()));
         if (answer.state() == Answer.State.LATER) {
             return StepResult.STAY;
         }
-        Ownership owned = context.actions().ownership(right.id());
+        Ownership owned = actions.ownership(right.id());
         if (owned == null) {
             return StepResult.STAY;
         }
-        if (new Ownership.Given(at.epoch(), piece(at), left.id()).equals(owned.given())) {
-            return StepResult.to(at.then(Phase.ABSORB, context.now()).moving(at.epoch(), piece(at)));
+        if (new Ownership.Given(at.epoch(), piece(), left.id()).equals(owned.given())) {
+            return StepResult.to(at.then(Phase.ABSORB, context.now()).moving(at.epoch(), piece()));
         }
-        CatalogShard whole = Steps.fenced(right, owned);
+        CatalogShard whole = fenced(right, owned);
         if (whole != null) {
-            return aborted(operation, whole, context, Steps.whyFenced(operation));
+            return aborted(whole, whyFenced());
         }
-        return answer.state() == Answer.State.REFUSED
-                ? abort(operation, context, attempt, answer.text())
-                : StepResult.STAY;
+        return answer.state() == Answer.State.REFUSED ? abort(answer.text()) : StepResult.STAY;
     }
 
-    private static StepResult absorb(
-            CatalogOperation operation,
-            CatalogShard left,
-            CatalogShard right,
-            DriverContext context,
-            StepAttempt attempt) {
-        CatalogOperation.At at = operation.at();
-        SlotRange piece = piece(at);
+    private StepResult absorb(CatalogShard left, CatalogShard right) {
+        SlotRange piece = piece();
         boolean isLast = piece.last() == right.slots().last();
-        Answer answer =
-                attempt.recordAnswer(context.actions().absorb(left.id(), right.id(), at.epoch(), piece), context.now());
-        if (!answer.isDone() && !hasAbsorbed(left, at.epoch(), piece, context)) {
+        Answer answer = recordAnswer(actions.absorb(left.id(), right.id(), at.epoch(), piece));
+        if (!answer.isDone() && !hasAbsorbed(left, at.epoch(), piece)) {
             return StepResult.STAY;
         }
         return StepResult.to(at.then(Phase.DROP, context.now()).moving(at.epoch(), piece), edit -> {
@@ -221,21 +191,17 @@ final class MergeSteps implements Steps {
      * have moved. Repeating the request does not always work, because the request goes to the shard that gives up the
      * slots. Once that shard's last slots have moved, the shard may no longer be reachable.
      */
-    private static boolean hasAbsorbed(CatalogShard left, long epoch, SlotRange piece, DriverContext context) {
-        Ownership owned = context.actions().ownership(left.id());
+    private boolean hasAbsorbed(CatalogShard left, long epoch, SlotRange piece) {
+        Ownership owned = actions.ownership(left.id());
         return owned != null
                 && owned.epoch() >= epoch
                 && owned.slots().stream()
                         .anyMatch(range -> range.contains(piece.first()) && range.contains(piece.last()));
     }
 
-    private static StepResult drop(
-            CatalogOperation operation, Operation.MergeShards merge, DriverContext context, StepAttempt attempt) {
-        CatalogOperation.At at = operation.at();
+    private StepResult drop() {
         boolean empty = context.catalog().group(merge.right()) == null;
-        if (!empty
-                && !attempt.recordAnswer(context.actions().drop(merge.right(), at.epoch()), context.now())
-                        .isDone()) {
+        if (!empty && !recordAnswer(actions.drop(merge.right(), at.epoch())).isDone()) {
             return StepResult.STAY;
         }
         // If the merge has emptied the source shard, skip deleting the data of the last slots that moved. The next step
@@ -243,13 +209,12 @@ final class MergeSteps implements Steps {
         return StepResult.to(at.then(empty ? Phase.DELETE : Phase.MEASURE, context.now()));
     }
 
-    private static StepResult delete(Operation.MergeShards merge, DriverContext context, StepAttempt attempt) {
+    private StepResult delete() {
         Tombstone tombstone = context.catalog().tombstones().get(merge.right());
         List<String> all = tombstone == null ? List.of() : tombstone.nodes();
         List<String> up = all.stream().filter(context::isUp).toList();
         if (!up.isEmpty()
-                && !attempt.recordAnswer(context.actions().removeShard(merge.right(), up), context.now())
-                        .isDone()) {
+                && !recordAnswer(actions.removeShard(merge.right(), up)).isDone()) {
             return StepResult.STAY;
         }
         // The tombstone lists the nodes that must still delete their replica of the shard that the merge has emptied.
@@ -257,19 +222,11 @@ final class MergeSteps implements Steps {
         List<String> left = all.stream().filter(node -> !up.contains(node)).toList();
         return StepResult.done("", edit -> {
             edit.put(new Tombstone(merge.right(), left));
-            merged(edit, merge, context);
+            merged(edit);
         });
     }
 
-    private static void merged(CatalogEdit edit, Operation.MergeShards merge, DriverContext context) {
+    private void merged(CatalogEdit edit) {
         edit.update(merge.shard(), left -> left.with(left.stamps().merged(context.now())));
-    }
-
-    private static SlotRange piece(CatalogOperation.At at) {
-        SlotRange piece = at.piece();
-        if (piece == null) {
-            throw new IllegalStateException("the merge step has no slot range: " + at);
-        }
-        return piece;
     }
 }

@@ -239,11 +239,7 @@ public final class PlacementDriver {
         Views views = new Views(context, observations.sizes());
         OperationChecks checks = new OperationChecks(context);
         Plan self = admitted(planForSelf(views, now), checks);
-        return new DryRun(
-                admitted(Planner.plan(views.shards(), observations.loads(), now), checks),
-                self,
-                List.copyOf(state.running().values()),
-                stepRunner.progress());
+        return new DryRun(admitted(Planner.plan(views.shards(), observations.loads(), now), checks), self);
     }
 
     private static Plan planForSelf(Views views, long now) {
@@ -421,7 +417,7 @@ public final class PlacementDriver {
     }
 
     private long begin(Operation operation, String reason, String by, CatalogEdit edit, Changes changes, long now) {
-        CatalogOperation.At at = Steps.of(operation).begin(operation, edit, now);
+        CatalogOperation.At at = Steps.begin(operation, edit, now);
         CatalogOperation begun = new CatalogOperation(edit.takeOperation(), operation, reason, by, now, at);
         edit.put(begun);
         changes.begun.add(begun);

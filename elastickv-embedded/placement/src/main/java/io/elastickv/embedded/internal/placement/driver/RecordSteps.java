@@ -1,10 +1,8 @@
 package io.elastickv.embedded.internal.placement.driver;
 
 import io.elastickv.embedded.internal.common.Answer;
-import io.elastickv.embedded.internal.placement.catalog.CatalogEdit;
 import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
-import io.elastickv.embedded.internal.placement.catalog.Phase;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.placement.plan.model.Operation;
 import io.elastickv.embedded.internal.placement.plan.model.RelievedKey;
@@ -18,15 +16,13 @@ import io.elastickv.embedded.internal.placement.plan.model.RelievedKey;
  *   <li>removing a drained node from the cluster
  * </ul>
  */
-final class RecordSteps implements Steps {
-
-    @Override
-    public CatalogOperation.At begin(Operation operation, CatalogEdit edit, long now) {
-        return CatalogOperation.At.first(Phase.RECORD, now);
+final class RecordSteps extends Steps {
+    RecordSteps(CatalogOperation operation, DriverContext context, StepAttempt attempt) {
+        super(operation, context, attempt);
     }
 
     @Override
-    public StepResult step(CatalogOperation operation, DriverContext context, StepAttempt attempt) {
+    StepResult step() {
         if (operation.operation() instanceof Operation.RelieveKey relieve) {
             RelievedKey key = new RelievedKey(relieve.slot(), relieve.key());
             return StepResult.done("", edit -> edit.update(relieve.shard(), shard -> shard.relieving(key)));
@@ -35,10 +31,10 @@ final class RecordSteps implements Steps {
             RelievedKey key = new RelievedKey(end.slot(), end.key());
             return StepResult.done("", edit -> edit.update(end.shard(), shard -> shard.notRelieving(key)));
         }
-        return release((Operation.ReleaseNode) operation.operation(), context, attempt);
+        return release((Operation.ReleaseNode) operation.operation());
     }
 
-    private static StepResult release(Operation.ReleaseNode release, DriverContext context, StepAttempt attempt) {
+    private StepResult release(Operation.ReleaseNode release) {
         CatalogNode node = context.catalog().nodes().get(release.node());
         if (node == null) {
             return StepResult.done("", edit -> {});
@@ -48,14 +44,14 @@ final class RecordSteps implements Steps {
         }
         String why = context.whyNotEmpty(release.node());
         if (why != null) {
-            attempt.recordAnswer(Answer.later(why), context.now());
+            recordAnswer(Answer.later(why));
             return StepResult.STAY;
         }
         return StepResult.done("", edit -> context.remove(release.node(), edit));
     }
 
     @Override
-    public StepResult abort(CatalogOperation operation, DriverContext context, StepAttempt attempt, String why) {
+    StepResult abort(String why) {
         return StepResult.undone(why, edit -> {});
     }
 }

@@ -20,46 +20,44 @@ import java.util.Map;
  * <p>An operation that adds a replica can be rolled back only until the new replica becomes a voter. From then on, the
  * operation must continue.
  */
-final class ReplicaSteps implements Steps {
+final class ReplicaSteps extends Steps {
+    private final OfReplicas task;
 
-    @Override
-    public CatalogOperation.At begin(Operation operation, CatalogEdit edit, long now) {
-        return CatalogOperation.At.first(((OfReplicas) operation).adds() == null ? Phase.REMOVE : Phase.ADD, now);
+    ReplicaSteps(CatalogOperation operation, DriverContext context, StepAttempt attempt) {
+        super(operation, context, attempt);
+        this.task = (OfReplicas) operation.operation();
     }
 
     @Override
-    public StepResult step(CatalogOperation operation, DriverContext context, StepAttempt attempt) {
-        OfReplicas task = (OfReplicas) operation.operation();
+    StepResult step() {
         String adds = task.adds();
         String removes = task.removes();
-        return switch (operation.at().phase()) {
-            case ADD -> adds == null ? StepResult.STAY : add(operation, task, adds, context, attempt);
-            case TAKE_BACK -> adds == null ? StepResult.STAY : rollBack(operation, task, adds, context, attempt);
-            default -> removes == null ? StepResult.STAY : remove(operation, task, removes, context, attempt);
+        return switch (at.phase()) {
+            case ADD -> adds == null ? StepResult.STAY : add(adds);
+            case TAKE_BACK -> adds == null ? StepResult.STAY : rollBack(adds);
+            default -> removes == null ? StepResult.STAY : remove(removes);
         };
     }
 
     @Override
-    public StepResult abort(CatalogOperation operation, DriverContext context, StepAttempt attempt, String why) {
-        OfReplicas task = (OfReplicas) operation.operation();
-        return switch (operation.at().phase()) {
-            case ADD -> startRollback(operation, task, context, why);
+    StepResult abort(String why) {
+        return switch (at.phase()) {
+            case ADD -> startRollback(why);
             case TAKE_BACK ->
                 StepResult.failed(
-                        operation.at().note() + "; the new replica could not be removed again: " + why,
-                        edit -> Steps.stampFailure(edit, task.shard(), context.now()));
+                        at.note() + "; the new replica could not be removed again: " + why, this::stampFailure);
             default ->
                 StepResult.failed(
                         task.adds() == null
                                 ? why
                                 : "the new replica is a voter, but the old replica could not be removed: " + why,
-                        edit -> Steps.stampFailure(edit, task.shard(), context.now()));
+                        this::stampFailure);
         };
     }
 
     @Override
-    public StepResult giveWay(CatalogOperation operation, DriverContext context, StepAttempt attempt, String why) {
-        return operation.at().phase() == Phase.ADD ? withdraw(operation, context, why) : StepResult.STAY;
+    StepResult giveWay(String why) {
+        return at.phase() == Phase.ADD ? withdraw(why) : StepResult.STAY;
     }
 
     /**
@@ -67,52 +65,49 @@ final class ReplicaSteps implements Steps {
      * with a surplus replica or a learner.
      */
     @Override
-    public boolean isHalfDone(CatalogOperation operation) {
-        return operation.at().number() > 0;
+    boolean isHalfDone() {
+        return at.number() > 0;
     }
 
-    private static StepResult add(
-            CatalogOperation operation, OfReplicas task, String node, DriverContext context, StepAttempt attempt) {
+    private StepResult add(String node) {
         CatalogNode target = context.catalog().nodes().get(node);
         if (target == null) {
-            return startRollback(operation, task, context, "node " + node + " is no longer a member of the cluster");
+            return startRollback("node " + node + " is no longer a member of the cluster");
         }
         // A short pause of the target does not discard the copy. Otherwise a target that is short of processor time
         // would have to start over after each pause, and would never finish.
         if (context.isDeparting(node)) {
-            return withdraw(operation, context, "the disposable node " + node + " is stopping or does not answer");
+            return withdraw("the disposable node " + node + " is stopping or does not answer");
         }
-        Answer answer = attempt.recordAnswer(
+        Answer answer = recordAnswer(
                 task instanceof Operation.AddLearner
-                        ? context.actions().addLearner(task.shard(), node)
-                        : context.actions().addReplica(task.shard(), node),
-                context.now());
+                        ? actions.addLearner(task.shard(), node)
+                        : actions.addReplica(task.shard(), node));
         return switch (answer.state()) {
-            case DONE -> added(operation, task, context);
+            case DONE -> added();
             // A disposable node gets replicas right after it has joined, when the shard's leader may not know it yet.
             case REFUSED ->
                 context.isDisposable(node) && !attempt.hasStalled(HandOverRule.RETRY_MILLIS, context.now())
                         ? StepResult.STAY
-                        : startRollback(operation, task, context, answer.text());
+                        : startRollback(answer.text());
             default -> StepResult.STAY;
         };
     }
 
-    private static StepResult added(CatalogOperation operation, OfReplicas task, DriverContext context) {
+    private StepResult added() {
         if (task.removes() != null) {
-            return StepResult.to(operation.at().then(Phase.REMOVE, context.now()));
+            return StepResult.to(at.then(Phase.REMOVE, context.now()));
         }
         return StepResult.done("", edit -> stampMove(edit, task.shard(), context.now()));
     }
 
     /** Starts a rollback without recording that the target node has refused a replica. */
-    private static StepResult withdraw(CatalogOperation operation, DriverContext context, String why) {
-        return StepResult.to(operation.at().then(Phase.TAKE_BACK, context.now()).noting(why));
+    private StepResult withdraw(String why) {
+        return StepResult.to(at.then(Phase.TAKE_BACK, context.now()).noting(why));
     }
 
-    private static StepResult startRollback(
-            CatalogOperation operation, OfReplicas task, DriverContext context, String why) {
-        return StepResult.to(operation.at().then(Phase.TAKE_BACK, context.now()).noting(why), edit -> {
+    private StepResult startRollback(String why) {
+        return StepResult.to(at.then(Phase.TAKE_BACK, context.now()).noting(why), edit -> {
             CatalogNode target = task.adds() == null ? null : edit.node(task.adds());
             if (target != null) {
                 edit.put(target.refused(context.now()));
@@ -120,16 +115,15 @@ final class ReplicaSteps implements Steps {
         });
     }
 
-    private static StepResult rollBack(
-            CatalogOperation operation, OfReplicas task, String node, DriverContext context, StepAttempt attempt) {
+    private StepResult rollBack(String node) {
         ReplicaState replica = context.replica(task.shard(), node);
         if (replica != null && replica.voter()) {
             // The rollback came too late: the new replica is already a voter. Completing the operation is now less work
             // than undoing it.
-            return added(operation, task, context);
+            return added();
         }
-        Answer answer = attempt.recordAnswer(context.actions().removeReplica(task.shard(), node, 0), context.now());
-        String why = operation.at().note();
+        Answer answer = recordAnswer(actions.removeReplica(task.shard(), node, 0));
+        String why = at.note();
         return switch (answer.state()) {
             case DONE -> {
                 // This step rolls back an attempt to add a replica, and the replica is now not in the group. However,
@@ -141,20 +135,19 @@ final class ReplicaSteps implements Steps {
                                 || (attempt.hasSettled(context)
                                         && context.now() - context.period().seenSince(operation)
                                                 >= context.settings().settleMillis())
-                        ? StepResult.undone(why, edit -> Steps.stampFailure(edit, task.shard(), context.now()))
+                        ? StepResult.undone(why, this::stampFailure)
                         : StepResult.STAY;
             }
             case REFUSED ->
                 StepResult.failed(
                         why + "; the operation could not be rolled back, because the request to remove the newly"
                                 + " added replica was refused: " + answer.text(),
-                        edit -> Steps.stampFailure(edit, task.shard(), context.now()));
+                        this::stampFailure);
             default -> StepResult.STAY;
         };
     }
 
-    private static StepResult remove(
-            CatalogOperation operation, OfReplicas task, String node, DriverContext context, StepAttempt attempt) {
+    private StepResult remove(String node) {
         String leader = context.leaderOf(task.shard());
         // Prefer the new replica as the next leader, unless its node is down or this step has stalled.
         boolean able = task.adds() != null
@@ -166,20 +159,16 @@ final class ReplicaSteps implements Steps {
         if (node.equals(leader)) {
             transferTarget = added != null ? added : context.successorOf(task.shard(), node);
             if (transferTarget == null) {
-                attempt.recordAnswer(
-                        Answer.later("the replica is the leader, and no other replica is ready to take over"),
-                        context.now());
+                recordAnswer(Answer.later("the replica is the leader, and no other replica is ready to take over"));
                 return StepResult.STAY;
             }
-            if (!attempt.recordAnswer(context.actions().transfer(task.shard(), transferTarget), context.now())
-                    .isDone()) {
+            if (!recordAnswer(actions.transfer(task.shard(), transferTarget)).isDone()) {
                 return StepResult.STAY;
             }
         }
         String successor = transferTarget != null ? transferTarget : added != null ? added : leader;
-        int leastVoters = leastVoters(operation, task, context);
-        Answer answer =
-                attempt.recordAnswer(context.actions().removeReplica(task.shard(), node, leastVoters), context.now());
+        int leastVoters = leastVoters();
+        Answer answer = recordAnswer(actions.removeReplica(task.shard(), node, leastVoters));
         return switch (answer.state()) {
             case DONE ->
                 StepResult.done("", edit -> {
@@ -189,8 +178,7 @@ final class ReplicaSteps implements Steps {
                     }
                     stampMove(edit, task.shard(), context.now());
                 });
-            case REFUSED ->
-                StepResult.failed(answer.text(), edit -> Steps.stampFailure(edit, task.shard(), context.now()));
+            case REFUSED -> StepResult.failed(answer.text(), this::stampFailure);
             default -> StepResult.STAY;
         };
     }
@@ -205,7 +193,7 @@ final class ReplicaSteps implements Steps {
      * <p>A hand-over may shrink a group to its voters on active nodes. If no such voter is left, two voters must
      * remain, so that the group never depends on a single node that is stopping.
      */
-    private static int leastVoters(CatalogOperation operation, OfReplicas task, DriverContext context) {
+    private int leastVoters() {
         if (!Rule.isRule(operation.by()) || task instanceof Operation.ReplaceDeadReplica) {
             return 0;
         }

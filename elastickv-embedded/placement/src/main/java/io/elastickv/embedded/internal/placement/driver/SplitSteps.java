@@ -10,7 +10,6 @@ import io.elastickv.embedded.internal.placement.plan.model.Operation;
 import io.elastickv.embedded.internal.placement.plan.model.RelievedKey;
 import io.elastickv.embedded.internal.placement.plan.model.ReplicaState;
 import io.elastickv.embedded.internal.placement.plan.model.ShardStamps;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -28,13 +27,19 @@ import java.util.List;
  * range begins at the original shard's first slot, however, the original shard keeps the range. The last step transfers
  * the leadership of the shard with the range to the operation's target node.
  */
-public final class SplitSteps implements Steps {
+final class SplitSteps extends Steps {
+    private final Operation.SplitShard split;
+
+    SplitSteps(CatalogOperation operation, DriverContext context, StepAttempt attempt) {
+        super(operation, context, attempt);
+        this.split = (Operation.SplitShard) operation.operation();
+    }
 
     /**
      * Returns the slot at which to split next, in order to give the range {@code run} a shard of its own. The returned
      * slot becomes the first slot of the new shard. Returns -1 if the shard already owns exactly {@code run}.
      */
-    public static int cut(SlotRange owned, SlotRange run) {
+    static int cut(SlotRange owned, SlotRange run) {
         if (run.last() < owned.last()) {
             return run.last() + 1;
         }
@@ -45,13 +50,11 @@ public final class SplitSteps implements Steps {
      * Returns the slot range that the operation moves into a shard of its own. There is always exactly one range,
      * because the placement driver refuses to start any other split.
      */
-    public static SlotRange run(Operation.SplitShard split) {
+    static SlotRange run(Operation.SplitShard split) {
         return split.childSlots().get(0);
     }
 
-    @Override
-    public CatalogOperation.At begin(Operation operation, CatalogEdit edit, long now) {
-        Operation.SplitShard split = (Operation.SplitShard) operation;
+    static CatalogOperation.At first(Operation.SplitShard split, CatalogEdit edit, long now) {
         CatalogShard parent = edit.group(split.shard());
         if (parent == null) {
             throw new IllegalArgumentException("there is no shard " + split.shard());
@@ -69,50 +72,36 @@ public final class SplitSteps implements Steps {
     }
 
     @Override
-    public StepResult step(CatalogOperation operation, DriverContext context, StepAttempt attempt) {
-        Operation.SplitShard split = (Operation.SplitShard) operation.operation();
-        return operation.at().phase() == Phase.HAND_OVER
-                ? handOver(split, context, attempt)
-                : split(operation, split, context, attempt);
+    StepResult step() {
+        return at.phase() == Phase.HAND_OVER ? handOver() : split();
     }
 
     @Override
-    public StepResult abort(CatalogOperation operation, DriverContext context, StepAttempt attempt, String why) {
-        Operation.SplitShard split = (Operation.SplitShard) operation.operation();
-        if (operation.at().phase() == Phase.HAND_OVER) {
+    StepResult abort(String why) {
+        if (at.phase() == Phase.HAND_OVER) {
             return StepResult.done("the shard is split, but the leadership was not transferred: " + why, edit -> {});
         }
         CatalogShard parent = context.catalog().group(split.shard());
         if (parent == null) {
             return StepResult.failed("there is no shard " + split.shard(), edit -> {});
         }
-        CatalogShard whole = Steps.fence(parent, operation.at().epoch(), context);
-        return whole == null ? StepResult.STAY : aborted(operation, whole, context, why);
+        CatalogShard whole = fence(parent);
+        return whole == null ? StepResult.STAY : aborted(whole, why);
     }
 
     @Override
-    public boolean isHalfDone(CatalogOperation operation) {
-        return operation.at().phase() == Phase.SPLIT && operation.at().number() > 0;
+    boolean isHalfDone() {
+        return at.phase() == Phase.SPLIT && at.number() > 0;
     }
 
-    private StepResult aborted(CatalogOperation operation, CatalogShard whole, DriverContext context, String why) {
+    private StepResult aborted(CatalogShard whole, String why) {
         CatalogShard stamped = whole.with(whole.stamps().failed(context.now()));
-        return isHalfDone(operation)
+        return isHalfDone()
                 ? StepResult.failed("only one of two splits was completed: " + why, edit -> edit.put(stamped))
                 : StepResult.undone(why, edit -> edit.put(stamped));
     }
 
-    private static SlotRange piece(CatalogOperation.At at) {
-        SlotRange piece = at.piece();
-        if (piece == null) {
-            throw new IllegalStateException("the split step has no slot range: " + at);
-        }
-        return piece;
-    }
-
-    private StepResult split(
-            CatalogOperation operation, Operation.SplitShard split, DriverContext context, StepAttempt attempt) {
-        CatalogOperation.At at = operation.at();
+    private StepResult split() {
         CatalogShard parent = context.catalog().group(split.shard());
         if (parent == null) {
             return StepResult.failed("there is no shard " + split.shard(), edit -> {});
@@ -120,56 +109,40 @@ public final class SplitSteps implements Steps {
         for (ReplicaState replica : context.replicas(parent.id())) {
             if (!replica.voter() && context.isDisposable(replica.node())) {
                 // A shard with a learner cannot be split. The planner adds a standby learner again afterwards.
-                context.actions().removeReplica(parent.id(), replica.node(), Byte.MAX_VALUE);
+                actions.removeReplica(parent.id(), replica.node(), Byte.MAX_VALUE);
             }
         }
-        Answer answer = attempt.recordAnswer(
-                context.actions()
-                        .split(
-                                parent.id(),
-                                parent.epoch(),
-                                at.epoch(),
-                                piece(at).first(),
-                                at.child(),
-                                at.epoch()),
-                context.now());
+        Answer answer = recordAnswer(
+                actions.split(parent.id(), parent.epoch(), at.epoch(), piece().first(), at.child(), at.epoch()));
         if (answer.state() == Answer.State.LATER) {
             return StepResult.STAY;
         }
         // The response does not reliably show whether this split happened: the response may describe an earlier,
         // aborted attempt. To find out, ask the shard which slots it owns now.
-        Ownership owned = context.actions().ownership(parent.id());
+        Ownership owned = actions.ownership(parent.id());
         if (owned == null) {
             return StepResult.STAY;
         }
         if (owned.epoch() == parent.epoch()) {
-            return answer.state() == Answer.State.REFUSED
-                    ? abort(operation, context, attempt, answer.text())
-                    : StepResult.STAY;
+            return answer.state() == Answer.State.REFUSED ? abort(answer.text()) : StepResult.STAY;
         }
-        SlotRange kept = new SlotRange(parent.slots().first(), piece(at).first() - 1);
+        SlotRange kept = new SlotRange(parent.slots().first(), piece().first() - 1);
         if (owned.epoch() == at.epoch() && owned.owns(kept)) {
-            return recordSplit(operation, split, parent, kept, context);
+            return recordSplit(parent, kept);
         }
-        CatalogShard whole = Steps.fenced(parent, owned);
+        CatalogShard whole = fenced(parent, owned);
         return whole != null
-                ? aborted(operation, whole, context, Steps.whyFenced(operation))
+                ? aborted(whole, whyFenced())
                 : StepResult.failed(
                         "the shard is in epoch " + owned.epoch() + " and owns " + owned.slots()
                                 + ", but no known operation produced this state",
-                        edit -> Steps.stampFailure(edit, parent.id(), context.now()));
+                        this::stampFailure);
     }
 
-    private static StepResult recordSplit(
-            CatalogOperation operation,
-            Operation.SplitShard split,
-            CatalogShard parent,
-            SlotRange kept,
-            DriverContext context) {
-        CatalogOperation.At at = operation.at();
+    private StepResult recordSplit(CatalogShard parent, SlotRange kept) {
         long now = context.now();
         CatalogShard left = parent.owning(kept, at.epoch()).with(parent.stamps().split(now));
-        CatalogShard child = child(parent, at, now);
+        CatalogShard child = child(parent);
         int next = cut(kept, run(split));
         boolean again = kept.last() >= run(split).first() && next >= 0;
         if (again) {
@@ -193,15 +166,13 @@ public final class SplitSteps implements Steps {
      * <p>The new shard also inherits the original shard's hot keys, as far as these keys lie in the new shard's slots.
      * (Hot keys get special handling: their reads are spread over the replicas and their writes are rate-limited.)
      */
-    private static CatalogShard child(CatalogShard parent, CatalogOperation.At at, long now) {
-        SlotRange slots = piece(at);
-        List<RelievedKey> relieved = new ArrayList<>(parent.relieved());
-        relieved.removeIf(key -> !slots.contains(key.slot()));
-        ShardStamps stamps = parent.stamps().split(now);
-        return new CatalogShard(at.child(), at.epoch(), slots, parent.preferredLeader(), stamps, relieved);
+    private CatalogShard child(CatalogShard parent) {
+        List<RelievedKey> relieved = parent.owning(piece(), at.epoch()).relieved();
+        ShardStamps stamps = parent.stamps().split(context.now());
+        return new CatalogShard(at.child(), at.epoch(), piece(), parent.preferredLeader(), stamps, relieved);
     }
 
-    private static StepResult handOver(Operation.SplitShard split, DriverContext context, StepAttempt attempt) {
+    private StepResult handOver() {
         String leader = split.childLeader();
         CatalogShard subject = context.catalog().shards().values().stream()
                 .filter(shard -> shard.slots().equals(run(split)))
@@ -219,7 +190,7 @@ public final class SplitSteps implements Steps {
                             + " is stopping or does not answer",
                     edit -> {});
         }
-        Answer answer = attempt.recordAnswer(context.actions().transfer(subject.id(), leader), context.now());
+        Answer answer = recordAnswer(actions.transfer(subject.id(), leader));
         return switch (answer.state()) {
             case DONE -> StepResult.done("", edit -> edit.update(subject.id(), shard -> shard.preferring(leader)));
             case REFUSED -> {

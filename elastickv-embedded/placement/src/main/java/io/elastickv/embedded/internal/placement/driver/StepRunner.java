@@ -65,13 +65,6 @@ final class StepRunner {
         LOG.debug("the planned operation '{}' was not started: {}", operation.description(), why.getMessage());
     }
 
-    /** Returns the progress descriptions by operation id. */
-    Map<Long, String> progress() {
-        Map<Long, String> progress = new TreeMap<>();
-        attempts.forEach((id, attempt) -> progress.put(id, attempt.text()));
-        return progress;
-    }
-
     /** Executes one step of every running operation and returns the resulting catalog change. */
     CatalogEdit pass(DriverContext context, LongSupplier clock, Changes changes) {
         attempts.keySet().retainAll(context.catalog().running().keySet());
@@ -139,8 +132,7 @@ final class StepRunner {
             throw new RefusedException("no operation " + id + " is running");
         }
         StepAttempt attempt = attempt(operation, context.now());
-        StepResult advance = Steps.of(operation.operation())
-                .abort(operation, context, attempt, "an operator has abandoned the operation");
+        StepResult advance = Steps.of(operation, context, attempt).abort("an operator has abandoned the operation");
         if (advance.stays()) {
             throw new RefusedException("operation " + id + " cannot be abandoned at its current step ("
                     + operation.at().phase()
@@ -162,22 +154,19 @@ final class StepRunner {
 
     private static StepResult step(
             CatalogOperation operation, DriverContext context, StepAttempt attempt, boolean givesWay) {
-        Steps steps = Steps.of(operation.operation());
+        Steps steps = Steps.of(operation, context, attempt);
         try {
-            StepResult advance = givesWay
-                    ? steps.giveWay(operation, context, attempt, "the hand-over of a disposable node comes first")
-                    : StepResult.STAY;
+            StepResult advance =
+                    givesWay ? steps.giveWay("the hand-over of a disposable node comes first") : StepResult.STAY;
             if (advance.stays()) {
-                advance = steps.step(operation, context, attempt);
+                advance = steps.step();
             }
             long limit = limitMillis(operation, context);
             if (!advance.stays() || !attempt.hasStalled(limit, context.now())) {
                 return advance;
             }
             String why = STALLED + limit / 1000 + " s" + (attempt.text().isEmpty() ? "" : ": " + attempt.text());
-            advance = mayStillComplete(steps, operation, context)
-                    ? StepResult.STAY
-                    : steps.abort(operation, context, attempt, why);
+            advance = mayStillComplete(steps, operation, context) ? StepResult.STAY : steps.abort(why);
             if (advance.stays() && attempt.isFirstStall()) {
                 LOG.warn(
                         "operation {} ({}) is stalled but cannot be aborted at its current step,"
@@ -207,7 +196,7 @@ final class StepRunner {
         // because a shard can run only one operation at a time. A disposable node has its own, shorter grace period.
         long maxWaitMillis =
                 Math.min(settings.halfDoneMillis(), settings.planning().graceMillis());
-        return steps.isHalfDone(operation)
+        return steps.isHalfDone()
                 && !context.awaitsHandOver(operation.operation())
                 && context.now() - context.period().seenSince(operation) < maxWaitMillis;
     }

@@ -1,37 +1,62 @@
 package io.elastickv.embedded.internal.placement.driver;
 
+import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.placement.catalog.CatalogEdit;
 import io.elastickv.embedded.internal.placement.catalog.CatalogOperation;
 import io.elastickv.embedded.internal.placement.catalog.CatalogShard;
+import io.elastickv.embedded.internal.placement.catalog.Phase;
 import io.elastickv.embedded.internal.placement.plan.model.Operation;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The steps of one kind of placement operation. Implementations are stateless. All data that a step needs is in the
- * operation's catalog record, so any driver can continue the operation. Every step is idempotent.
+ * The steps of one running placement operation. An instance lives for one pass of the driver. All data that a step
+ * needs is in the operation's catalog record, so any driver can continue the operation. Every step is idempotent.
  */
-public interface Steps {
+public abstract class Steps {
+    final CatalogOperation operation;
+    final CatalogOperation.At at;
+    final DriverContext context;
+    final Actions actions;
+    final StepAttempt attempt;
+
+    Steps(CatalogOperation operation, DriverContext context, StepAttempt attempt) {
+        this.operation = operation;
+        this.at = operation.at();
+        this.context = context;
+        this.actions = context.actions();
+        this.attempt = attempt;
+    }
 
     /**
      * Returns the operation's first step. Any ids that the step needs are allocated from the catalog's counters through
      * {@code edit}.
      */
-    CatalogOperation.At begin(Operation operation, CatalogEdit edit, long now);
+    public static CatalogOperation.At begin(Operation operation, CatalogEdit edit, long now) {
+        return switch (operation.kind()) {
+            case ADD_REPLICA, MOVE_REPLICA, REPLACE_REPLICA -> CatalogOperation.At.first(Phase.ADD, now);
+            case REMOVE_REPLICA -> CatalogOperation.At.first(Phase.REMOVE, now);
+            case TRANSFER_LEADER -> CatalogOperation.At.first(Phase.TRANSFER, now);
+            case SPLIT_SHARD -> SplitSteps.first((Operation.SplitShard) operation, edit, now);
+            case MERGE_SHARDS -> CatalogOperation.At.first(Phase.MEASURE, now);
+            case RELIEVE_KEY, END_RELIEF, RELEASE_NODE -> CatalogOperation.At.first(Phase.RECORD, now);
+        };
+    }
 
     /** Executes the operation's current step, unless the step has already taken effect, and returns the result. */
-    StepResult step(CatalogOperation operation, DriverContext context, StepAttempt attempt);
+    abstract StepResult step();
 
     /**
      * Aborts the operation, or returns {@link StepResult#STAY} if the operation cannot be aborted at its current step.
      */
-    StepResult abort(CatalogOperation operation, DriverContext context, StepAttempt attempt, String why);
+    abstract StepResult abort(String why);
 
     /**
      * Ends an optional operation early because a hand-over needs the shard or the budget. Returns
      * {@link StepResult#STAY} if the operation should rather continue, because it is short or cannot be interrupted.
      */
-    default StepResult giveWay(CatalogOperation operation, DriverContext context, StepAttempt attempt, String why) {
+    StepResult giveWay(String why) {
         return StepResult.STAY;
     }
 
@@ -40,7 +65,7 @@ public interface Steps {
      * placement driver waits longer before aborting, in case the nodes involved are only restarting. See
      * {@link DriverSettings#halfDoneMillis}.
      */
-    default boolean isHalfDone(CatalogOperation operation) {
+    boolean isHalfDone() {
         return false;
     }
 
@@ -51,13 +76,12 @@ public interface Steps {
      * This method cancels the request by making the shard change its epoch. On success, the shard has a new epoch and
      * still owns all its slots.
      *
-     * @param epoch the epoch that the shard would have after the pending change
      * @return the shard's record with the new epoch (the version of its set of slots) if the split or merge was
      *     cancelled. Null if the split or merge has already taken effect. Also null if the outcome is not known yet.
      */
-    static @Nullable CatalogShard fence(CatalogShard shard, long epoch, DriverContext context) {
-        Answer fenced = context.actions().fence(shard.id(), shard.epoch(), epoch);
-        Ownership owned = fenced.isDone() ? context.actions().ownership(shard.id()) : null;
+    final @Nullable CatalogShard fence(CatalogShard shard) {
+        Answer fenced = actions.fence(shard.id(), shard.epoch(), at.epoch());
+        Ownership owned = fenced.isDone() ? actions.ownership(shard.id()) : null;
         return owned == null ? null : fenced(shard, owned);
     }
 
@@ -81,24 +105,36 @@ public interface Steps {
      * the shard (see {@link #fence}). There are two possible causes. A previous driver may have cancelled the
      * operation. Or the current driver cancelled it, but the shard's confirmation did not arrive in time.
      */
-    static String whyFenced(CatalogOperation operation) {
-        String note = operation.at().note();
-        return note.isEmpty() ? "an earlier placement driver aborted the operation" : note;
+    final String whyFenced() {
+        return at.note().isEmpty() ? "an earlier placement driver aborted the operation" : at.note();
     }
 
-    /** Records a failure on the shard, so that the planner leaves the shard alone for a while. */
-    static void stampFailure(CatalogEdit edit, int group, long now) {
-        edit.update(group, shard -> shard.with(shard.stamps().failed(now)));
+    /** Records a failure on the operation's shards, so that the planner leaves them alone for a while. */
+    final void stampFailure(CatalogEdit edit) {
+        for (int group : operation.operation().groups()) {
+            edit.update(group, shard -> shard.with(shard.stamps().failed(context.now())));
+        }
     }
 
-    /** Returns the stateless steps for the kind of {@code operation}. */
-    static Steps of(Operation operation) {
-        return switch (operation.kind()) {
-            case ADD_REPLICA, REMOVE_REPLICA, MOVE_REPLICA, REPLACE_REPLICA -> new ReplicaSteps();
-            case TRANSFER_LEADER -> new TransferSteps();
-            case SPLIT_SHARD -> new SplitSteps();
-            case MERGE_SHARDS -> new MergeSteps();
-            case RELIEVE_KEY, END_RELIEF, RELEASE_NODE -> new RecordSteps();
+    /** Records an answer as the progress of the current step, and returns the same answer. */
+    final Answer recordAnswer(Answer answer) {
+        return attempt.recordAnswer(answer, context.now());
+    }
+
+    /** Returns the slots that the current step of a split or merge moves. */
+    final SlotRange piece() {
+        return Objects.requireNonNull(at.piece(), () -> "the step has no slot range: " + at);
+    }
+
+    /** Returns the steps for the kind of {@code operation}. */
+    static Steps of(CatalogOperation operation, DriverContext context, StepAttempt attempt) {
+        return switch (operation.operation().kind()) {
+            case ADD_REPLICA, REMOVE_REPLICA, MOVE_REPLICA, REPLACE_REPLICA ->
+                new ReplicaSteps(operation, context, attempt);
+            case TRANSFER_LEADER -> new TransferSteps(operation, context, attempt);
+            case SPLIT_SHARD -> new SplitSteps(operation, context, attempt);
+            case MERGE_SHARDS -> new MergeSteps(operation, context, attempt);
+            case RELIEVE_KEY, END_RELIEF, RELEASE_NODE -> new RecordSteps(operation, context, attempt);
         };
     }
 }

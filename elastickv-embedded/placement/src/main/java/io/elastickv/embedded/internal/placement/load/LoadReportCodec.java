@@ -181,13 +181,11 @@ public final class LoadReportCodec {
         if (slot >= KeySlot.COUNT) {
             throw new IllegalArgumentException("slot " + slot + " is out of range");
         }
-        int keyCount = in.getCount(3);
-        List<MeterReading.Key> keys = new ArrayList<>(keyCount);
-        for (int i = 0; i < keyCount; i++) {
+        List<MeterReading.Key> keys = in.getList(in.getCount(3), () -> {
             int keySlot = in.getVarint(KeySlot.COUNT - 1);
             double share = getRate(in, SHARES);
-            keys.add(new MeterReading.Key(keySlot, in.getBytes(MAX_KEY_BYTES), share));
-        }
+            return new MeterReading.Key(keySlot, in.getBytes(MAX_KEY_BYTES), share);
+        });
         return new MeterReading(
                 totals[0], totals[1], totals[2], totals[3], totals[4], totals[5], totals[6], slots, reads, writes,
                 keys);

@@ -203,7 +203,7 @@ public final class LoadTable {
     public synchronized SortedMap<String, NodeLoadStats> nodes(long nowMillis) {
         SortedMap<Integer, ShardLoadStats> shards = shards(nowMillis);
         SortedMap<String, NodeLoadStats> nodes = new TreeMap<>();
-        byNode.forEach((node, heard) -> nodes.put(node, NodeLoadStats.of(heard.report, shards, costs, heard.atMillis)));
+        byNode.forEach((node, heard) -> nodes.put(node, NodeLoadStats.of(heard.report, shards, costs)));
         return nodes;
     }
 

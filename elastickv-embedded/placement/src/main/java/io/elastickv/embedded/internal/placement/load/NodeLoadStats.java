@@ -16,7 +16,6 @@ import java.util.Map;
  * @param replicas the number of replicas on the node
  * @param storedBytes the approximate total size of the node's replicas
  * @param freeBytes the node's free disk space, or {@link Long#MAX_VALUE} if unknown
- * @param heardMillis the time at which the latest report arrived
  */
 public record NodeLoadStats(
         String node,
@@ -27,8 +26,7 @@ public record NodeLoadStats(
         int leaders,
         int replicas,
         long storedBytes,
-        long freeBytes,
-        long heardMillis) {
+        long freeBytes) {
 
     /**
      * Computes a node's load statistics from the node's report.
@@ -39,8 +37,7 @@ public record NodeLoadStats(
      *
      * @param shards the per-shard statistics, computed from the reports of all nodes
      */
-    static NodeLoadStats of(
-            LoadReport report, Map<Integer, ShardLoadStats> shards, PlanSettings.Costs costs, long heardMillis) {
+    static NodeLoadStats of(LoadReport report, Map<Integer, ShardLoadStats> shards, PlanSettings.Costs costs) {
         double reads = 0;
         double writes = 0;
         double bytes = 0;
@@ -74,7 +71,6 @@ public record NodeLoadStats(
                 leaders,
                 report.replicas().size(),
                 stored,
-                report.freeBytes(),
-                heardMillis);
+                report.freeBytes());
     }
 }

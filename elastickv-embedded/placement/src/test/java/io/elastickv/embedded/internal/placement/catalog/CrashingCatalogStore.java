@@ -153,7 +153,7 @@ public final class CrashingCatalogStore implements CatalogStore {
                 CatalogState state = load(CatalogState.EMPTY);
                 long now = System.currentTimeMillis();
                 CatalogEdit edit = state.edit();
-                CatalogOperation.At at = Steps.of(operation).begin(operation, edit, now);
+                CatalogOperation.At at = Steps.begin(operation, edit, now);
                 long id = edit.takeOperation();
                 edit.put(new CatalogOperation(id, operation, "a test asked for it", "TEST", now, at));
                 commit(state, edit.toDelta(now));

@@ -16,7 +16,7 @@ final class DriverScenario {
     static void begin(DriverRig rig, Operation operation) {
         CatalogState state = rig.store.state;
         CatalogEdit edit = state.edit();
-        CatalogOperation.At at = Steps.of(operation).begin(operation, edit, rig.world.now);
+        CatalogOperation.At at = Steps.begin(operation, edit, rig.world.now);
         edit.put(new CatalogOperation(edit.takeOperation(), operation, "test", "TEST", rig.world.now, at));
         rig.store.phases.add(at.phase());
         rig.store.state = state.apply(edit.toDelta(rig.world.now));
