@@ -1,15 +1,12 @@
 package io.elastickv.embedded.internal.engine;
 
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -99,19 +96,10 @@ public record Members(long clusterId, SortedMap<String, Long> seats) {
 
     /** Returns the encoded members, which start with a format version. */
     public byte[] toBytes() {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (DataOutputStream out = new DataOutputStream(bytes)) {
-            out.writeByte(FORMAT);
-            out.writeLong(clusterId);
-            out.writeShort(seats.size());
-            for (Map.Entry<String, Long> seat : seats.entrySet()) {
-                out.writeUTF(seat.getKey());
-                out.writeLong(seat.getValue());
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return bytes.toByteArray();
+        return ByteWriter.encode(out -> {
+            out.putByte(FORMAT).putLong(clusterId).putShort(seats.size());
+            seats.forEach((name, storageId) -> out.putText(name).putLong(storageId));
+        });
     }
 
     /**

@@ -41,11 +41,10 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin, CollectionSa
      *
      * @param nodes returns the nodes that this node knows, including itself
      */
-    protected AbstractClusterAdmin(
-            String self, Router router, NodeServices services, ControlClient control, Supplier<List<NodeInfo>> nodes) {
+    protected AbstractClusterAdmin(NodeServices services, ControlClient control, Supplier<List<NodeInfo>> nodes) {
         this.environment = services.context.config().environment();
-        this.self = self;
-        this.router = router;
+        this.self = services.context.config().name();
+        this.router = services.context.router();
         this.store = services.store();
         this.inventory = services.inventory();
         this.control = control;
@@ -62,10 +61,8 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin, CollectionSa
     public void transferLeadership(int shardId, String target, Duration timeout) {
         ShardRoute route = route(shardId);
         if (!route.replicas().contains(target)) {
-            throw new InvalidRequestException(
-                    InvalidRequestException.Reason.INVALID_ARGUMENT,
-                    "shard " + shardId + " has no replica on node " + target + "; its replicas are on "
-                            + route.replicas());
+            throw invalid("shard " + shardId + " has no replica on node " + target + "; its replicas are on "
+                    + route.replicas());
         }
         moveLeadership(route, target, timeout);
     }
@@ -195,8 +192,7 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin, CollectionSa
                 return route;
             }
         }
-        throw new InvalidRequestException(
-                InvalidRequestException.Reason.INVALID_ARGUMENT, "shard = " + shardId + ": there is no such shard");
+        throw invalid("shard = " + shardId + ": there is no such shard");
     }
 
     /** Returns the exception for an invalid argument. */

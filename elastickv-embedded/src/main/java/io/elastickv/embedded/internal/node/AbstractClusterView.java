@@ -7,7 +7,6 @@ import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ClusterEvents;
 import io.elastickv.api.ClusterListener;
 import io.elastickv.api.ClusterView;
-import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.LostMajority;
 import io.elastickv.api.NodeInfo;
@@ -15,7 +14,6 @@ import io.elastickv.api.Readiness;
 import io.elastickv.api.ReplicaInfo;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.api.UnavailableException;
-import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -26,7 +24,6 @@ import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,23 +50,20 @@ public abstract class AbstractClusterView implements ClusterView {
     /**
      * Creates the view.
      *
-     * @param hosts a live view of this node's replicas by group ID
      * @param attributes the thread-safe map in which {@link #setAttribute} stores this node's attributes
      * @param failure supplies the reason why the node has stopped serving, or null if it has not failed
      */
     protected AbstractClusterView(
-            NodeConfig config,
-            Router router,
-            Map<Integer, ? extends LocalShard> hosts,
+            ServiceContext context,
             ControlClient control,
             ReadinessCheck readiness,
             EventDispatcher events,
             Map<String, String> attributes,
             Supplier<@Nullable String> failure) {
+        this.config = context.config();
         this.environment = config.environment();
-        this.config = config;
-        this.router = router;
-        this.hosts = hosts;
+        this.router = context.router();
+        this.hosts = context.shards();
         this.control = control;
         this.readiness = readiness;
         this.events = events;
@@ -106,19 +100,13 @@ public abstract class AbstractClusterView implements ClusterView {
         if (table == null) {
             return List.of();
         }
-        List<ShardInfo> shards = new ArrayList<>();
-        for (ShardRoute route : table.shards()) {
-            shards.add(info(table, route));
-        }
-        return List.copyOf(shards);
+        return table.shards().stream().map(route -> info(table, route)).toList();
     }
 
     @Override
     public ShardInfo shardOfSlot(int slot) {
         if (slot < 0 || slot >= KeySlot.COUNT) {
-            throw new InvalidRequestException(
-                    InvalidRequestException.Reason.INVALID_ARGUMENT,
-                    "slot = " + slot + ": must be within 0-" + (KeySlot.COUNT - 1));
+            throw invalid("slot = " + slot + ": must be within 0-" + (KeySlot.COUNT - 1));
         }
         RouteTable table = admin().openTable();
         return info(table, table.ofSlot(slot));
@@ -145,7 +133,7 @@ public abstract class AbstractClusterView implements ClusterView {
     @Override
     public List<ReplicaInfo> replication(int shardId, Duration timeout) {
         ShardRoute route = admin().route(shardId);
-        long deadlineNanos = deadline(timeout);
+        long deadlineNanos = admin().deadline(timeout);
         String problem = "no leader is known";
         while (environment.nanoTime() - deadlineNanos < 0) {
             String leader = route.leader();
@@ -188,8 +176,7 @@ public abstract class AbstractClusterView implements ClusterView {
 
     private static void checkAttribute(String field, @Nullable String text) {
         if (text == null || text.length() > MAX_ATTRIBUTE_LENGTH) {
-            throw new InvalidRequestException(
-                    InvalidRequestException.Reason.INVALID_ARGUMENT,
+            throw invalid(
                     text == null
                             ? field + " must not be null"
                             : field + " has " + text.length() + " characters: must have at most "
@@ -298,9 +285,5 @@ public abstract class AbstractClusterView implements ClusterView {
     @Override
     public List<LostMajority> goOnWithout(Set<String> lostNodes, Duration timeout) {
         return admin().goOnWithout(lostNodes, timeout);
-    }
-
-    final long deadline(Duration timeout) {
-        return environment.nanoTime() + Timeouts.nanos(timeout);
     }
 }

@@ -11,7 +11,6 @@ import io.elastickv.embedded.internal.node.placement.NodePlacement;
 import io.elastickv.embedded.internal.node.replica.LocalReplicas;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
-import io.elastickv.embedded.internal.node.replica.SplitListener;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
@@ -138,7 +137,7 @@ final class Bootstrap {
         } catch (RuntimeException e) {
             // Close the replicas that have not started. The started replicas are closed with the node.
             created.stream()
-                    .filter(host -> hosts.get(host.group().groupId()) != host)
+                    .filter(host -> hosts.get(host.groupId()) != host)
                     .toList()
                     .forEach(ShardHost::close);
             throw e;
@@ -170,12 +169,11 @@ final class Bootstrap {
     }
 
     private List<Claim> ownClaims(ShardHost host) {
-        if (host.group().groupId() == Catalog.GROUP) {
+        if (host.groupId() == Catalog.GROUP) {
             return List.of();
         }
-        SplitListener.Owner owner =
-                host.owner(membership.members().of(host.group().groupId()));
-        return owner.slots().isEmpty() ? List.of() : List.of(owner.claim());
+        Claim owner = host.owner(membership.members().of(host.groupId()));
+        return owner.slots().isEmpty() ? List.of() : List.of(owner);
     }
 
     private void start(LocalReplicas replicas, List<ShardHost> created, CatalogState known, boolean first) {

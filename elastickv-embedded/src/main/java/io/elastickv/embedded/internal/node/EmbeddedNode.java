@@ -16,7 +16,6 @@ import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
 import io.elastickv.embedded.internal.node.control.ControlProtocol;
 import io.elastickv.embedded.internal.node.control.Departure;
 import io.elastickv.embedded.internal.node.control.ReadinessCheck;
-import io.elastickv.embedded.internal.node.control.SlotMoves;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeDisk;
 import io.elastickv.embedded.internal.node.disposable.EndWatch;
@@ -138,16 +137,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
                 config, channel.rpc(), router, shards, threads, callbacks, version, membership::clusterId));
         this.backups = services.backups();
         Store store = services.store();
-        this.control = new ControlProtocol(
-                config.name(),
-                channel.rpc()::call,
-                channel.rpc()::register,
-                config.environment(),
-                shards,
-                membership.changes(),
-                threads.readers(),
-                config.environment().adapt(SlotMoves.Sizes.class, SlotMoves.Sizes.DEFAULTS),
-                version);
+        this.control = new ControlProtocol(context, membership.changes());
         this.departure = new Departure(peers, groups, channel.rpc(), control);
         this.entry = new ClusterEntry(context, membership);
         this.placement = new NodePlacement(

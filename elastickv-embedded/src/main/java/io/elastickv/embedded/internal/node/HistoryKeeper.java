@@ -8,7 +8,6 @@ import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.memory.HistoryBudget;
 import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.node.replica.LocalShard;
-import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
@@ -125,7 +124,7 @@ final class HistoryKeeper {
         List<Watched> shards = watchedShards();
         int allSlots = shards.stream().mapToInt(shard -> shard.limits.slots()).sum();
         for (Watched shard : shards) {
-            ShardRoute route = context.router().route(shard.host.group().groupId());
+            ShardRoute route = context.router().route(shard.host.groupId());
             if (route == null || route.slots().isEmpty() || inFlight.contains(shard.host)) {
                 continue;
             }
@@ -160,7 +159,7 @@ final class HistoryKeeper {
     }
 
     private boolean isDue(Watched shard, long logMillis) {
-        long delayMillis = shard.host.group().status().role() == Role.LEADER ? 0 : FOLLOWER_DELAY_MILLIS;
+        long delayMillis = shard.host.isLeader() ? 0 : FOLLOWER_DELAY_MILLIS;
         return wallMillis.getAsLong() + shard.host.group().clockAheadMillis() - delayMillis >= logMillis;
     }
 
@@ -178,10 +177,7 @@ final class HistoryKeeper {
         inFlight.add(host);
         Futures.consume(store.write(slot, command, Router.ALWAYS_ADMITTED), done -> inFlight.remove(host), failure -> {
             inFlight.remove(host);
-            LOG.debug(
-                    "the watch history of shard {} could not be trimmed; retrying",
-                    host.group().groupId(),
-                    failure);
+            LOG.debug("the watch history of shard {} could not be trimmed; retrying", host.groupId(), failure);
         });
     }
 }

@@ -35,7 +35,7 @@ final class LocalClusterAdmin extends AbstractClusterAdmin {
             ControlProtocol control,
             LostMajorities majorities,
             LossAcceptance losses) {
-        super(context.config().name(), context.router(), services, control, nodes);
+        super(services, control, nodes);
         this.config = context.config();
         this.peers = context.peers();
         this.placement = placement;

@@ -58,15 +58,7 @@ final class LocalClusterView extends AbstractClusterView {
             Supplier<@Nullable String> failure,
             Runnable tellOthers,
             Supplier<@Nullable NodeDeployment> deployment) {
-        super(
-                context.config(),
-                context.router(),
-                context.hosts(),
-                control,
-                readiness,
-                context.events(),
-                gossip.attributes(),
-                failure);
+        super(services.context, control, readiness, context.events(), gossip.attributes(), failure);
         this.config = context.config();
         this.membership = membership;
         this.peers = context.peers();
@@ -134,7 +126,7 @@ final class LocalClusterView extends AbstractClusterView {
     @Override
     public List<LostMajority> lostMajorities(Set<String> lostNodes, Duration timeout) {
         admin.openTable();
-        return majorities.find(lostNodes, deadline(timeout));
+        return majorities.find(lostNodes, admin.deadline(timeout));
     }
 
     @Override

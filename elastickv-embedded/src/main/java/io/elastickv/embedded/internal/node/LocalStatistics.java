@@ -8,7 +8,6 @@ import io.elastickv.embedded.internal.lock.LockWaits;
 import io.elastickv.embedded.internal.node.disposable.NodeDeployment;
 import io.elastickv.embedded.internal.node.replica.LocalShard;
 import io.elastickv.embedded.internal.raft.Replica;
-import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.routing.RouteTable;
 import io.elastickv.embedded.internal.shard.meter.LoadMeter;
 import io.elastickv.embedded.internal.transaction.CallExecutor;
@@ -120,7 +119,7 @@ final class LocalStatistics implements NodeStatistics {
     }
 
     private Replica measure(int id, LocalShard shard) {
-        boolean leads = shard.group().status().role() == Role.LEADER;
+        boolean leads = shard.isLeader();
         if (leads) {
             shard.loop().executeUnlessEnded(() -> followerLags.put(id, Map.copyOf(shard.followerLags())));
         } else {

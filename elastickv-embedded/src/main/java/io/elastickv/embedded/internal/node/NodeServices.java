@@ -32,7 +32,6 @@ import io.elastickv.embedded.internal.node.replica.LocalShard;
 import io.elastickv.embedded.internal.node.replica.SessionKeeper;
 import io.elastickv.embedded.internal.queue.NodeQueues;
 import io.elastickv.embedded.internal.raft.Replica;
-import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.set.Sets;
 import io.elastickv.embedded.internal.shard.session.SessionLimits;
 import io.elastickv.embedded.internal.shared.NodeInternals;
@@ -234,7 +233,7 @@ public final class NodeServices {
         threads.everyUnlessIdle(PageSweeper.PERIOD_MILLIS, sweeper::isScanning, () -> {
             if (open.getAsBoolean()) {
                 sweeper.round(shards.stream()
-                        .filter(host -> host.group().status().role() == Role.LEADER)
+                        .filter(LocalShard::isLeader)
                         .map(LocalShard::stateMachine)
                         .toList());
             }
@@ -251,13 +250,12 @@ public final class NodeServices {
                             store,
                             host.stateMachine().system().leases,
                             host.group().clockMillis(),
-                            host.group().status().role() == Role.LEADER));
+                            host.isLeader()));
         }
     }
 
     private void settle(LocalShard host) {
-        if (host.group().status().role() == Role.LEADER
-                && Resolver.hasWork(host.stateMachine().system())) {
+        if (host.isLeader() && Resolver.hasWork(host.stateMachine().system())) {
             host.loop()
                     .executeUnlessEnded(() -> resolver.pass(
                             host.stateMachine().system(), host.group().clockMillis()));

@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.node;
 
 import io.elastickv.api.NodeMetrics;
-import io.elastickv.embedded.internal.collection.Owner;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
@@ -18,10 +17,8 @@ import io.elastickv.embedded.internal.node.replica.NodeCheckpoints;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.NodeParts;
 import io.elastickv.embedded.internal.node.replica.RunningReplicas;
-import io.elastickv.embedded.internal.node.replica.ShardFactory;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.node.replica.ShardMembers;
-import io.elastickv.embedded.internal.node.replica.SplitListener;
 import io.elastickv.embedded.internal.node.replica.SplitOffs;
 import io.elastickv.embedded.internal.node.replica.StorageUpkeep;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
@@ -31,7 +28,6 @@ import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogStats;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
-import io.elastickv.embedded.internal.shard.SplitHost;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
 import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.diagnostics.RaftDiagnostics;
@@ -95,18 +91,7 @@ public final class NodeStorage implements AutoCloseable {
         this.stores = NodeStores.open(config, directory.path(), router::isActive);
         this.diagnostics = channel instanceof ClusterChannel real ? new RaftDiagnostics(self, real) : null;
         this.memory = NodeStores.guard(config, config.storage().memoryLimit());
-        this.splitOffs = new SplitOffs();
-        splitOffs.onSplit(new SplitListener() {
-            @Override
-            public void onShardCreated(Owner child, Owner parent) {
-                router.learn(List.of(child.claim(), parent.claim()));
-            }
-
-            @Override
-            public void onOwnerChanged(Owner owner) {
-                router.learn(List.of(owner.claim()));
-            }
-        });
+        this.splitOffs = new SplitOffs(router::learn);
         this.checkpoints = new NodeCheckpoints(config, log, channel, threads, hosts);
         this.reservations =
                 new MemoryReservations(self, hosts, memory::room, channel.rpc()::call, environment::nanoTime);
@@ -122,30 +107,15 @@ public final class NodeStorage implements AutoCloseable {
                         context.peers()::others,
                         environment::nanoTime),
                 directory,
-                log,
-                new ShardFactory(
-                        self,
-                        log,
-                        new NodeParts(
-                                config,
-                                stores,
-                                directory,
-                                log,
-                                channel,
-                                loopOf,
-                                leaders,
-                                threads,
-                                checkpoints,
-                                router.gate()),
-                        environment.adapt(SplitHost.class, splitOffs)),
-                checkpoints::require,
+                new NodeParts(
+                        config, stores, directory, log, channel, loopOf, leaders, threads, checkpoints, router.gate()),
                 splitOffs,
                 new LocalReplicas.Workers(threads.readers(), threads.background(), threads.splits()),
                 environment::nanoTime);
     }
 
     private AutoCloseable show(ShardHost host) {
-        int group = host.group().groupId();
+        int group = host.groupId();
         return diagnostics == null
                 ? () -> {}
                 : diagnostics.show(group == Catalog.GROUP ? "catalog" : "shard-" + group, host::raftStatus);

@@ -9,7 +9,6 @@ import io.elastickv.embedded.internal.engine.ConsensusEngine;
 import io.elastickv.embedded.internal.node.AbstractClusterAdmin;
 import io.elastickv.embedded.internal.node.NodeServices;
 import io.elastickv.embedded.internal.node.control.ControlClient;
-import io.elastickv.embedded.internal.routing.Router;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -25,8 +24,8 @@ final class GroupAdmin extends AbstractClusterAdmin {
 
     private final ConsensusEngine engine;
 
-    GroupAdmin(String self, Router router, NodeServices services, ControlClient control, ConsensusEngine engine) {
-        super(self, router, services, control, engine.roster()::nodes);
+    GroupAdmin(NodeServices services, ControlClient control, ConsensusEngine engine) {
+        super(services, control, engine.roster()::nodes);
         this.engine = engine;
     }
 

@@ -47,9 +47,7 @@ final class GroupView extends AbstractClusterView {
             GroupLoads loads,
             Supplier<@Nullable String> failure) {
         super(
-                context.config(),
-                context.router(),
-                context.shards(),
+                context,
                 control,
                 ReadinessCheck.ofOneGroup(context.config().name(), GroupRoute.GROUP, context.router(), control),
                 events,

@@ -10,7 +10,6 @@ import io.elastickv.embedded.internal.engine.EngineHost;
 import io.elastickv.embedded.internal.engine.EngineRoster;
 import io.elastickv.embedded.internal.engine.replica.HostedShard;
 import io.elastickv.embedded.internal.engine.replica.ReplicaContext;
-import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.node.AbstractNode;
 import io.elastickv.embedded.internal.node.Lifecycle;
@@ -95,20 +94,10 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
         } else {
             ConsensusEngine.LocalLog local = Objects.requireNonNull(engine.localLog());
             undo.accept(local.directory());
-            NodeFiles files = local.directory().files();
             NodeStores stores = NodeStores.open(config, local.directory().path(), router::isActive);
             undo.accept(stores);
-            ReplicaContext replica = new ReplicaContext(
-                    config,
-                    stores,
-                    engine.name(),
-                    files,
-                    local.checkpoints(),
-                    local.files(),
-                    loop,
-                    rpc,
-                    threads,
-                    route);
+            ReplicaContext replica =
+                    new ReplicaContext(config, stores, engine.name(), local, loop, rpc, threads, route);
             this.storage = new GroupStorage(local, memory, replica);
             undo.accept(storage.shard);
             new LeaderRequests(self, storage.raft, roster, router.fullNodes()).register(rpc);
@@ -120,7 +109,7 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
         this.services = new NodeServices(context);
         ControlClient control = new ControlClient(config.environment(), rpc);
         this.loads = new GroupLoads(storage == null ? null : storage.loadReporter(), rpc, roster, control, steady);
-        GroupAdmin admin = new GroupAdmin(self, router, services, control, engine);
+        GroupAdmin admin = new GroupAdmin(services, control, engine);
         this.view = new GroupView(context, control, events, admin, engine, loads, lifecycle::failure);
     }
 

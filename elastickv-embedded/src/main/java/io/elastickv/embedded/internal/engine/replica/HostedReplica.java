@@ -108,7 +108,7 @@ public final class HostedReplica implements CheckpointedReplica {
             Runnable scheduleCheckpoint) {
         this.loop = context.loop();
         this.machine = machine;
-        this.log = context.log().group(GROUP_ID);
+        this.log = context.local().files().group(GROUP_ID);
         this.listener = context.listener();
         this.recovery = recovery;
         SnapshotPoint start = recovery.start();

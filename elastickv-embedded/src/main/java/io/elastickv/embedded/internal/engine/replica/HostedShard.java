@@ -47,7 +47,7 @@ public final class HostedShard implements LocalShard, AutoCloseable {
         this.recovery = recovery;
         this.service = new CheckpointService(
                 context.config(),
-                context.log(),
+                context.local().files(),
                 context.rpc(),
                 threads,
                 () -> List.of(replica()),
@@ -69,14 +69,15 @@ public final class HostedShard implements LocalShard, AutoCloseable {
         ShardStateMachine machine = context.stores().newMachine(GROUP_ID, EPOCH, SlotRanges.of(0, KeySlot.COUNT - 1));
         boolean recovered = false;
         try {
-            CheckpointDirectory directory = CheckpointDirectory.open(context.files(), context.checkpoints(), GROUP_ID);
-            Recovery recovery = Recovery.load(directory, context.log().group(GROUP_ID), machine);
+            CheckpointDirectory directory = CheckpointDirectory.open(
+                    context.local().directory().files(), context.local().checkpoints(), GROUP_ID);
+            Recovery recovery = Recovery.load(directory, context.local().files().group(GROUP_ID), machine);
             HostedShard shard = new HostedShard(context, machine, directory, recovery);
             recovered = true;
             return shard;
         } catch (IOException e) {
             throw new IllegalStateException(
-                    "the checkpoints in " + context.checkpoints() + " cannot be read: " + e.getMessage(), e);
+                    "the checkpoints in " + context.local().checkpoints() + " cannot be read: " + e.getMessage(), e);
         } finally {
             if (!recovered) {
                 machine.close();

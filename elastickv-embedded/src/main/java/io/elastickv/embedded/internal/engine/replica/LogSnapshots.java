@@ -122,7 +122,7 @@ final class LogSnapshots implements GroupSnapshots {
         files.fetch(node, leastCommandIndex, new FetchCallback() {
             @Override
             public void fetched(Incoming incoming) {
-                Fetched fetched;
+                Incoming fetched;
                 try {
                     fetched = locate(incoming, leastIndex);
                 } catch (IOException | RuntimeException e) {
@@ -140,7 +140,7 @@ final class LogSnapshots implements GroupSnapshots {
         });
     }
 
-    private Fetched locate(Incoming incoming, long leastIndex) throws IOException {
+    private Incoming locate(Incoming incoming, long leastIndex) throws IOException {
         long commandIndex = incoming.snapshot().index();
         CheckpointManifest manifest = files.directory().manifests().stream()
                 .filter(stored -> stored.index() == commandIndex)
@@ -152,51 +152,44 @@ final class LogSnapshots implements GroupSnapshots {
             throw new IOException(
                     "the snapshot ends at log entry " + point.index() + ", but entry " + leastIndex + " is needed");
         }
-        return new Fetched(incoming, point, describe(manifest));
+        return atLogIndex(incoming, point, describe(manifest));
     }
 
-    /** A fetched snapshot together with its position in the log. */
-    private final class Fetched implements Incoming {
-        private final Incoming incoming;
-        private final SnapshotPoint point;
-        private final Snapshot snapshot;
+    /** Returns a fetched snapshot together with its position in the log. */
+    private Incoming atLogIndex(Incoming incoming, SnapshotPoint point, Snapshot snapshot) {
+        return new Incoming() {
 
-        Fetched(Incoming incoming, SnapshotPoint point, Snapshot snapshot) {
-            this.incoming = incoming;
-            this.point = point;
-            this.snapshot = snapshot;
-        }
+            @Override
+            public Snapshot snapshot() {
+                return snapshot;
+            }
 
-        @Override
-        public Snapshot snapshot() {
-            return snapshot;
-        }
+            @Override
+            public Configuration configuration() {
+                return new Configuration(point.index(), point.members().names(), List.of());
+            }
 
-        @Override
-        public Configuration configuration() {
-            return new Configuration(point.index(), point.members().names(), List.of());
-        }
+            @Override
+            public boolean discardsState() {
+                return incoming.discardsState();
+            }
 
-        @Override
-        public boolean discardsState() {
-            return incoming.discardsState();
-        }
+            @Override
+            public void load(LoadCallback callback) {
+                incoming.load(callback);
+            }
 
-        @Override
-        public void load(LoadCallback callback) {
-            incoming.load(callback);
-        }
+            @Override
+            public void install() {
+                incoming.install();
+                applier.installed(point, machine.appliedIndex());
+            }
 
-        @Override
-        public void install() {
-            incoming.install();
-            applier.installed(point, machine.appliedIndex());
-        }
-
-        @Override
-        public void close() {
-            incoming.close();
-        }
+            @Override
+            public void close() {
+                incoming.close();
+            }
+        };
     }
 
     @Override

@@ -8,12 +8,12 @@ import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.placement.AdminProtocol.Kind;
 import io.elastickv.embedded.internal.node.placement.AdminProtocol.Request;
+import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -42,16 +42,11 @@ final class AdminClient {
      *
      * @param here handles a request if this node leads the catalog
      */
-    AdminClient(
-            Environment environment,
-            String self,
-            Router router,
-            Rpc rpc,
-            Function<Request, CompletableFuture<Answer>> here) {
-        this.environment = environment;
-        this.self = self;
-        this.router = router;
-        this.rpc = rpc;
+    AdminClient(NodeContext context, Function<Request, CompletableFuture<Answer>> here) {
+        this.environment = context.config().environment();
+        this.self = context.config().name();
+        this.router = context.router();
+        this.rpc = context.channel().rpc();
         this.here = here;
     }
 
@@ -105,22 +100,12 @@ final class AdminClient {
     }
 
     private CompletableFuture<Answer> call(String leader, Request request, long nanos) {
-        CompletableFuture<Answer> future = new CompletableFuture<>();
-        rpc.call(leader, RpcMethods.ADMIN, request.encode(), nanos, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer bytes) {
-                try {
-                    future.complete(AdminProtocol.answer(bytes));
-                } catch (IllegalArgumentException e) {
-                    future.completeExceptionally(e);
-                }
-            }
-
-            @Override
-            public void failure(RpcFailure failure) {
-                future.completeExceptionally(new IllegalStateException(failure.name()));
-            }
-        });
-        return future;
+        CompletableFuture<ByteBuffer> future = new CompletableFuture<>();
+        // Attach the decoder before the call, because the buffer is valid only during the callback.
+        CompletableFuture<Answer> answer = future.thenApply(AdminProtocol::answer);
+        RpcCallback callback = RpcCallback.of(
+                future::complete, failure -> future.completeExceptionally(new IllegalStateException(failure.name())));
+        rpc.call(leader, RpcMethods.ADMIN, request.encode(), nanos, callback);
+        return answer;
     }
 }

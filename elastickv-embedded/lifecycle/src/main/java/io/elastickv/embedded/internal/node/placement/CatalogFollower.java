@@ -5,6 +5,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.NodeInfo;
 import io.elastickv.embedded.internal.node.base.EventDispatcher;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.directory.CatalogFile;
 import io.elastickv.embedded.internal.node.membership.CatalogMirror;
@@ -46,6 +47,7 @@ public final class CatalogFollower implements CatalogMirror.Listener {
     private final String self;
     private final Membership membership;
     private final Router router;
+    private final NodeThreads threads;
     private final NodeChannel channel;
     private final Peers peers;
     private final Map<Integer, ShardHost> hosts;
@@ -60,8 +62,9 @@ public final class CatalogFollower implements CatalogMirror.Listener {
      * @param released called when the cluster has removed this node, provided that the node stores data. The argument
      *     is true if the node was removed at the end of a drain, after all its replicas had moved away.
      */
-    CatalogFollower(NodeContext context, String self, Membership membership, Consumer<Boolean> released) {
-        this.self = self;
+    CatalogFollower(NodeContext context, Membership membership, Consumer<Boolean> released) {
+        this.self = context.config().name();
+        this.threads = context.threads();
         this.membership = membership;
         this.router = context.router();
         this.channel = context.channel();
@@ -175,7 +178,7 @@ public final class CatalogFollower implements CatalogMirror.Listener {
         if (!host.follows(state.revision())) {
             return;
         }
-        CatalogShard shard = state.group(host.group().groupId());
+        CatalogShard shard = state.group(host.groupId());
         if (shard == null) {
             return;
         }

@@ -13,6 +13,7 @@ import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -98,8 +99,12 @@ public final class ClusterActions implements Actions {
     }
 
     private Answer change(int shard, ReplicaProtocol.Change change) {
+        return askLeader(shard, leader -> control.change(leader, change, deadline()));
+    }
+
+    private Answer askLeader(int shard, Function<String, @Nullable Answer> request) {
         String leader = leader(shard);
-        return leader == null ? NO_LEADER : answer(leader, control.change(leader, change, deadline()));
+        return leader == null ? NO_LEADER : answer(leader, request.apply(leader));
     }
 
     private static Answer answer(String leader, @Nullable Answer changed) {
@@ -132,11 +137,9 @@ public final class ClusterActions implements Actions {
 
     @Override
     public Answer split(int parent, long expectedEpoch, long epoch, int firstSlot, int child, long childEpoch) {
-        String leader = leader(parent);
-        return leader == null
-                ? NO_LEADER
-                : answer(
-                        leader,
+        return askLeader(
+                parent,
+                leader ->
                         control.split(leader, parent, expectedEpoch, epoch, firstSlot, child, childEpoch, deadline()));
     }
 
@@ -162,13 +165,8 @@ public final class ClusterActions implements Actions {
 
     @Override
     public Measure measure(int shard, int first) {
-        String leader = leader(shard);
-        if (leader == null) {
-            return new Measure(NO_LEADER, -1);
-        }
-        Answer measured = control.measure(leader, shard, first, deadline());
-        int last = measured != null && measured.isDone() ? Integer.parseInt(measured.text()) : -1;
-        return new Measure(answer(leader, measured), last);
+        Answer measured = askLeader(shard, leader -> control.measure(leader, shard, first, deadline()));
+        return new Measure(measured, measured.isDone() ? Integer.parseInt(measured.text()) : -1);
     }
 
     @Override
@@ -197,16 +195,12 @@ public final class ClusterActions implements Actions {
 
     @Override
     public Answer drop(int shard, long epoch) {
-        String leader = leader(shard);
-        return leader == null ? NO_LEADER : answer(leader, control.drop(leader, shard, epoch, deadline()));
+        return askLeader(shard, leader -> control.drop(leader, shard, epoch, deadline()));
     }
 
     @Override
     public Answer fence(int shard, long expectedEpoch, long epoch) {
-        String leader = leader(shard);
-        return leader == null
-                ? NO_LEADER
-                : answer(leader, control.fence(leader, shard, expectedEpoch, epoch, deadline()));
+        return askLeader(shard, leader -> control.fence(leader, shard, expectedEpoch, epoch, deadline()));
     }
 
     @Override

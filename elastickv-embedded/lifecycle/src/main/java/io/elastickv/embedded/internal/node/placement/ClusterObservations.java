@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeStatus;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.membership.Membership;
+import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardMembers;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.placement.catalog.Member;
@@ -44,21 +45,16 @@ final class ClusterObservations implements Observations {
     private final Peers peers;
     private final Reports reports;
 
-    ClusterObservations(
-            NodeConfig config,
-            Supplier<PeerAddress> address,
-            Membership membership,
-            Router router,
-            Peers peers,
-            Reports reports) {
+    ClusterObservations(NodeContext context, Membership membership, Reports reports) {
+        NodeConfig config = context.config();
         this.self = config.name();
         this.zone = config.placement().zone();
-        this.address = address;
+        this.address = context.channel()::localAddress;
         this.maxVersion = config.consensus().maxVersion();
         this.disposableGraceMillis = config.disposableGraceMillis();
         this.membership = membership;
-        this.router = router;
-        this.peers = peers;
+        this.router = context.router();
+        this.peers = context.peers();
         this.reports = reports;
     }
 

@@ -28,7 +28,6 @@ import io.elastickv.embedded.internal.placement.driver.ScalingRunner;
 import io.elastickv.embedded.internal.placement.plan.model.AutomationSwitches;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.placement.plan.model.Plan;
-import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -101,7 +100,6 @@ final class DriverHost implements AutoCloseable {
             @Nullable ScalingRunner scaling,
             CatalogMirror mirror,
             Reports reports,
-            ScheduledExecutorService thread,
             Runnable notifyPeers) {
         this.environment = context.config().environment();
         NodeConfig config = context.config();
@@ -114,7 +112,7 @@ final class DriverHost implements AutoCloseable {
         this.scaling = scaling;
         this.mirror = mirror;
         this.reports = reports;
-        this.thread = thread;
+        this.thread = context.threads().placement();
         this.notifyPeers = notifyPeers;
         context.channel().rpc().register(RpcMethods.ADMIN, (from, payload, responder) -> {
             CompletableFuture<Void> unused = answer(AdminProtocol.Request.decode(payload))
@@ -186,7 +184,7 @@ final class DriverHost implements AutoCloseable {
 
     private boolean leads() {
         ShardHost host = hosts.get(Catalog.GROUP);
-        boolean leads = host != null && host.group().status().role() == Role.LEADER;
+        boolean leads = host != null && host.isLeader();
         if (leads != leading) {
             leading = leads;
             driver.forget();

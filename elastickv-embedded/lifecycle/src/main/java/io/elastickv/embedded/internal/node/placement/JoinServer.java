@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.node.membership.JoinProtocol.Join;
 import io.elastickv.embedded.internal.node.membership.Membership;
 import io.elastickv.embedded.internal.node.placement.AdminProtocol.Kind;
 import io.elastickv.embedded.internal.node.placement.AdminProtocol.Request;
+import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.placement.catalog.CatalogDelta;
 import io.elastickv.embedded.internal.placement.catalog.CatalogNode;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
@@ -31,17 +32,12 @@ final class JoinServer {
     private final Membership membership;
     private final Executor blocking;
 
-    JoinServer(
-            Environment environment,
-            AdminClient admin,
-            CatalogMirror catalog,
-            Membership membership,
-            Executor blocking) {
-        this.environment = environment;
+    JoinServer(NodeContext context, AdminClient admin, CatalogMirror catalog, Membership membership) {
+        this.environment = context.config().environment();
         this.admin = admin;
         this.catalog = catalog;
         this.membership = membership;
-        this.blocking = blocking;
+        this.blocking = context.threads().callbacks();
     }
 
     /**

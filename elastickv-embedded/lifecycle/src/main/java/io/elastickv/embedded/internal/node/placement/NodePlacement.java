@@ -25,8 +25,6 @@ import io.elastickv.embedded.internal.placement.driver.EventSink;
 import io.elastickv.embedded.internal.placement.driver.Observations;
 import io.elastickv.embedded.internal.placement.driver.PlacementDriver;
 import io.elastickv.embedded.internal.placement.driver.ScalingRunner;
-import io.elastickv.embedded.internal.placement.load.LoadReporter;
-import io.elastickv.embedded.internal.placement.load.LoadTable;
 import io.elastickv.embedded.internal.placement.plan.model.NodeState;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
@@ -115,12 +113,7 @@ public final class NodePlacement implements AutoCloseable {
         this.self = config.name();
         this.directory = context.directory();
         this.shards = context.hosts();
-        LoadReporter reporter = directory == null
-                ? null
-                : new LoadReporter(
-                        self, () -> Reports.metered(shards), directory::freeBytes, utilization, environment::nanoTime);
-        this.reports =
-                new Reports(self, router, channel.rpc(), clock, reporter, membership.reservations(), new LoadTable());
+        this.reports = new Reports(context, clock, utilization, membership);
         this.catalog = new CatalogMirror(self, channel.rpc(), threads::control);
         catalog.onChange((before, after) -> {
             version.raise(after.settings().version());
@@ -129,9 +122,8 @@ public final class NodePlacement implements AutoCloseable {
             }
             router.activated(version.active());
         });
-        this.follower = new CatalogFollower(context, self, membership, this::released);
-        ClusterObservations observations =
-                new ClusterObservations(config, channel::localAddress, membership, router, context.peers(), reports);
+        this.follower = new CatalogFollower(context, membership, this::released);
+        ClusterObservations observations = new ClusterObservations(context, membership, reports);
         PlacementDriver decisions = new PlacementDriver(
                 environment,
                 config.placement()
@@ -167,11 +159,10 @@ public final class NodePlacement implements AutoCloseable {
                                 config.placement().graceMillis()),
                 catalog,
                 reports,
-                threads.placement(),
                 () -> threads.control(notifyPeers));
-        AdminClient admin = new AdminClient(environment, self, router, channel.rpc(), driver::answer);
+        AdminClient admin = new AdminClient(context, driver::answer);
         this.view = new PlacementView(environment, admin, catalog::followed, clock);
-        JoinServer joins = new JoinServer(environment, admin, catalog, membership, threads.callbacks());
+        JoinServer joins = new JoinServer(context, admin, catalog, membership);
         channel.rpc().register(RpcMethods.JOIN, (from, payload, responder) -> {
             Consumer<Answer> reply = answer -> responder.reply(JoinProtocol.encode(answer));
             if (router.isHeld() || !router.gate().isOpen()) {

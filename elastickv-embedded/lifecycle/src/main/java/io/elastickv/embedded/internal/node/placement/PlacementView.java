@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -82,16 +83,15 @@ public final class PlacementView {
             if (environment.nanoTime() - deadlineNanos >= 0) {
                 throw new UnavailableException("the request did not complete in time: " + missing.get());
             }
-            try {
-                environment.sleep(5);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
+            if (!environment.pause(5)) {
                 throw new UnavailableException("the waiting thread was interrupted: " + missing.get());
             }
         }
     }
 
-    private void awaitOperation(long id, long deadlineNanos) {
+    private void runOperation(Kind kind, Duration timeout, Object... arguments) {
+        long deadlineNanos = deadline(timeout);
+        long id = Long.parseLong(ask(kind, deadlineNanos, arguments).text());
         PastOperation ended = await(
                 deadlineNanos,
                 state -> state.past().stream()
@@ -108,10 +108,6 @@ public final class PlacementView {
             throw new UnavailableException("operation " + id + ", "
                     + ended.operation().description() + ", ended as " + ended.outcome() + ": " + ended.why());
         }
-    }
-
-    private static long number(Answer answer) {
-        return Long.parseLong(answer.text());
     }
 
     private LoadTable loadTable(Duration timeout) {
@@ -168,9 +164,7 @@ public final class PlacementView {
     }
 
     public void setAutomation(Automation automation, Duration timeout) {
-        long deadlineNanos = deadline(timeout);
-        ask(Kind.AUTOMATION, deadlineNanos, automation.name());
-        await(deadlineNanos, state -> automation() == automation ? true : null, () -> NOT_RECEIVED);
+        change(Kind.AUTOMATION, automation.name(), timeout, settings -> automation() == automation);
     }
 
     public UpgradeStatus upgradeStatus(Peers peers, int ownVersion, Duration timeout) {
@@ -188,9 +182,7 @@ public final class PlacementView {
     }
 
     public void holdUpgrade(boolean held, Duration timeout) {
-        long deadlineNanos = deadline(timeout);
-        ask(Kind.HOLD_UPGRADE, deadlineNanos, held);
-        await(deadlineNanos, state -> state.settings().upgradeHeld() == held ? true : null, () -> NOT_RECEIVED);
+        change(Kind.HOLD_UPGRADE, held, timeout, settings -> settings.upgradeHeld() == held);
     }
 
     public int replicationFactor() {
@@ -204,12 +196,14 @@ public final class PlacementView {
                     InvalidRequestException.Reason.INVALID_ARGUMENT,
                     "replicas = " + replicas + ": must be within 1-" + MAX_REPLICAS);
         }
+        change(Kind.REPLICATION, replicas, timeout, settings -> settings.replicationFactor() == replicas);
+    }
+
+    /** Changes a setting, and waits until the change has reached this node's copy of the catalog. */
+    private void change(Kind setting, Object value, Duration timeout, Predicate<CatalogSettings> hasArrived) {
         long deadlineNanos = deadline(timeout);
-        ask(Kind.REPLICATION, deadlineNanos, replicas);
-        await(
-                deadlineNanos,
-                state -> state.settings().replicationFactor() == replicas ? true : null,
-                () -> NOT_RECEIVED);
+        ask(setting, deadlineNanos, value);
+        await(deadlineNanos, state -> hasArrived.test(state.settings()) ? true : null, () -> NOT_RECEIVED);
     }
 
     public void drain(String node, Duration timeout) {
@@ -263,8 +257,7 @@ public final class PlacementView {
     }
 
     public int split(int shard, int firstSlot, Duration timeout) {
-        long deadlineNanos = deadline(timeout);
-        awaitOperation(number(ask(Kind.SPLIT, deadlineNanos, shard, firstSlot)), deadlineNanos);
+        runOperation(Kind.SPLIT, timeout, shard, firstSlot);
         return catalog.get().shards().values().stream()
                 .filter(one -> one.slots().contains(firstSlot))
                 .map(CatalogShard::id)
@@ -273,7 +266,6 @@ public final class PlacementView {
     }
 
     public void merge(int left, Duration timeout) {
-        long deadlineNanos = deadline(timeout);
         CatalogState known = catalog.get();
         CatalogShard shard = known.shards().get(left);
         // Find the shard that owns the next higher slots, and name both shards in the merge request. If the response is
@@ -285,16 +277,14 @@ public final class PlacementView {
                         .mapToInt(CatalogShard::id)
                         .findFirst()
                         .orElse(CatalogOperation.NO_SHARD);
-        awaitOperation(number(ask(Kind.MERGE, deadlineNanos, left, right)), deadlineNanos);
+        runOperation(Kind.MERGE, timeout, left, right);
     }
 
     public void move(int shard, String from, String to, Duration timeout) {
-        long deadlineNanos = deadline(timeout);
-        awaitOperation(number(ask(Kind.MOVE, deadlineNanos, shard, from, to)), deadlineNanos);
+        runOperation(Kind.MOVE, timeout, shard, from, to);
     }
 
     public void transfer(int shard, String to, Duration timeout) {
-        long deadlineNanos = deadline(timeout);
-        awaitOperation(number(ask(Kind.TRANSFER, deadlineNanos, shard, to)), deadlineNanos);
+        runOperation(Kind.TRANSFER, timeout, shard, to);
     }
 }

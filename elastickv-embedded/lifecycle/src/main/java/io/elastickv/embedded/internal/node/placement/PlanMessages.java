@@ -6,7 +6,6 @@ import io.elastickv.api.PlanInfo;
 import io.elastickv.api.PlannedOperation;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 
@@ -68,17 +67,12 @@ final class PlanMessages {
             in.expectVersion(VERSION);
             Automation automation = Automation.valueOf(in.getText());
             String summary = in.getText();
-            List<PlannedOperation> operations = new ArrayList<>();
-            for (int count = in.getShort(); count > 0; count--) {
+            List<PlannedOperation> operations = in.getList(in.getShort(), () -> {
                 OperationInfo.Kind kind = OperationInfo.Kind.valueOf(in.getText());
                 int shard = in.getInt();
-                operations.add(new PlannedOperation(
-                        kind,
-                        shard < 0 ? OptionalInt.empty() : OptionalInt.of(shard),
-                        in.getText(),
-                        in.getText(),
-                        in.getText()));
-            }
+                OptionalInt known = shard < 0 ? OptionalInt.empty() : OptionalInt.of(shard);
+                return new PlannedOperation(kind, known, in.getText(), in.getText(), in.getText());
+            });
             List<PlanInfo.NotDone> notDone = in.getList(
                     in.getShort(), () -> new PlanInfo.NotDone(in.getText(), in.getText(), in.getText(), in.getInt()));
             return new PlanInfo(operations, notDone, summary, automation);

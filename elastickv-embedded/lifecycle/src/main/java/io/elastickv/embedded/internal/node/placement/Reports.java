@@ -1,7 +1,11 @@
 package io.elastickv.embedded.internal.node.placement;
 
+import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.control.MemoryReservations;
+import io.elastickv.embedded.internal.node.directory.NodeDirectory;
+import io.elastickv.embedded.internal.node.membership.Membership;
+import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.load.LoadReport;
@@ -15,12 +19,11 @@ import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,26 +46,22 @@ final class Reports {
     private final LongSupplier wallMillis;
     private final @Nullable LoadReporter reporter;
     private final @Nullable MemoryReservations reservations;
-    private final LoadTable loadTable;
+    private final LoadTable loadTable = new LoadTable();
     private final MemoryTable memory = new MemoryTable();
     private Set<Integer> knownGroups = Set.of();
 
-    /** Creates an instance. {@code reporter} and {@code reservations} are null if the node is storage-less. */
-    Reports(
-            String self,
-            Router router,
-            Rpc rpc,
-            LongSupplier wallMillis,
-            @Nullable LoadReporter reporter,
-            @Nullable MemoryReservations reservations,
-            LoadTable loadTable) {
-        this.self = self;
-        this.router = router;
-        this.rpc = rpc;
+    /** Creates an instance and registers its RPC handlers. A storage-less node sends no reports. */
+    Reports(NodeContext context, LongSupplier wallMillis, DoubleSupplier utilization, Membership membership) {
+        this.self = context.config().name();
+        this.router = context.router();
+        this.rpc = context.channel().rpc();
         this.wallMillis = wallMillis;
-        this.reporter = reporter;
-        this.reservations = reservations;
-        this.loadTable = loadTable;
+        NodeDirectory directory = context.directory();
+        LongSupplier nanos = context.config().environment()::nanoTime;
+        this.reporter = directory == null
+                ? null
+                : new LoadReporter(self, () -> metered(context.hosts()), directory::freeBytes, utilization, nanos);
+        this.reservations = membership.reservations();
         rpc.register(RpcMethods.MEMORY_REPORT, (from, payload, responder) -> {
             try {
                 memory.put(from, MemoryReport.decode(payload), wallMillis.getAsLong());
@@ -72,8 +71,7 @@ final class Reports {
             responder.reply(NOTHING);
         });
         rpc.register(RpcMethods.LOAD_REPORT, (from, payload, responder) -> {
-            byte[] bytes = new byte[payload.remaining()];
-            payload.get(bytes);
+            byte[] bytes = ByteReader.from(payload).getRest();
             try {
                 loadTable.put(LoadReportCodec.decode(bytes), wallMillis.getAsLong());
             } catch (IllegalArgumentException e) {
@@ -84,9 +82,9 @@ final class Reports {
     }
 
     /** Returns the load meters of a node's replicas, except for the catalog's replica. */
-    static List<LoadReporter.Metered> metered(Map<Integer, ShardHost> hosts) {
+    private static List<LoadReporter.Metered> metered(Map<Integer, ShardHost> hosts) {
         return hosts.values().stream()
-                .filter(host -> host.group().groupId() != Catalog.GROUP)
+                .filter(host -> host.groupId() != Catalog.GROUP)
                 .map(ShardHost::metered)
                 .toList();
     }
@@ -105,8 +103,9 @@ final class Reports {
             loadTable.put(report, wallMillis.getAsLong());
             return;
         }
-        send(leader, RpcMethods.MEMORY_REPORT, memoryReport.encode());
-        send(leader, RpcMethods.LOAD_REPORT, LoadReportCodec.encode(report));
+        // A lost report needs no retry, because the next report replaces it.
+        rpc.call(leader, RpcMethods.MEMORY_REPORT, memoryReport.encode(), TIMEOUT_NANOS, RpcCallback.IGNORED);
+        rpc.call(leader, RpcMethods.LOAD_REPORT, LoadReportCodec.encode(report), TIMEOUT_NANOS, RpcCallback.IGNORED);
     }
 
     /**
@@ -122,20 +121,6 @@ final class Reports {
         if (gained) {
             report();
         }
-    }
-
-    private void send(String leader, int method, byte[] report) {
-        rpc.call(leader, method, report, TIMEOUT_NANOS, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer answer) {
-                // The leader has received the report.
-            }
-
-            @Override
-            public void failure(RpcFailure failure) {
-                // No retry is needed, because the next report follows soon.
-            }
-        });
     }
 
     /**

@@ -117,11 +117,7 @@ public final class NodeThreads implements AutoCloseable {
 
     /** Runs {@code task} on the control thread as soon as possible. Drops the task if the node is closed. */
     public void control(Runnable task) {
-        try {
-            control.execute(guarded(task));
-        } catch (RejectedExecutionException e) {
-            LOG.debug("the node is closing, a task is dropped", e);
-        }
+        Tasks.tryExecute(control, guarded(task), "the node is closing, a task is dropped");
     }
 
     /**

@@ -6,22 +6,16 @@ import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.LoadCallback;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.shard.LoadedState;
-import io.elastickv.embedded.internal.shard.ShardStateMachine;
-import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import java.io.IOException;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** A snapshot that is stored and verified in the replica's checkpoint directory, but is not installed. Thread-safe. */
 final class FetchedSnapshot implements Incoming {
 
-    private final ShardStateMachine machine;
-    private final CheckpointDirectory directory;
+    private final ShardCheckpoints replica;
     private final CheckpointManifest manifest;
     private final boolean fitsBeside;
-    private final Executor background;
-    private final Runnable onInstalled;
     private final Runnable onClosed;
 
     @GuardedBy("this")
@@ -34,22 +28,13 @@ final class FetchedSnapshot implements Incoming {
      * Creates an instance.
      *
      * @param fitsBeside whether the node has memory for both the snapshot and the old state
-     * @param background frees the old state and loads the snapshot; must run every task that it is given
+     * @param onClosed runs once, when the snapshot has been installed or dropped. Until then, the transfer counts as
+     *     running and keeps its memory reservation.
      */
-    FetchedSnapshot(
-            ShardStateMachine machine,
-            CheckpointDirectory directory,
-            CheckpointManifest manifest,
-            boolean fitsBeside,
-            Executor background,
-            Runnable onInstalled,
-            Runnable onClosed) {
-        this.machine = machine;
-        this.directory = directory;
+    FetchedSnapshot(ShardCheckpoints replica, CheckpointManifest manifest, boolean fitsBeside, Runnable onClosed) {
+        this.replica = replica;
         this.manifest = manifest;
         this.fitsBeside = fitsBeside;
-        this.background = background;
-        this.onInstalled = onInstalled;
         this.onClosed = onClosed;
     }
 
@@ -70,12 +55,12 @@ final class FetchedSnapshot implements Incoming {
 
     @Override
     public void load(LoadCallback callback) {
-        Runnable freeOldState = fitsBeside ? () -> {} : machine.discardState();
-        background.execute(() -> {
+        Runnable freeOldState = fitsBeside ? () -> {} : replica.machine.discardState();
+        replica.later(() -> {
             try {
                 freeOldState.run();
                 checkOpen();
-                keep(machine.load(directory, manifest));
+                keep(replica.machine.load(replica.directory(), manifest));
             } catch (IOException | RuntimeException | Error e) {
                 callback.failed(e);
                 return;
@@ -103,8 +88,8 @@ final class FetchedSnapshot implements Incoming {
         if (loaded == null) {
             throw new IllegalStateException("the snapshot has not been loaded");
         }
-        machine.install(loaded, background);
-        onInstalled.run();
+        replica.machine.install(loaded, replica::later);
+        replica.installed(manifest);
     }
 
     @Override

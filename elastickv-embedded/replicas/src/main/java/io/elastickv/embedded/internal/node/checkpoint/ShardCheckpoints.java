@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.checkpoint;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.base.DutyCycle;
+import io.elastickv.embedded.internal.node.base.Tasks;
 import io.elastickv.embedded.internal.node.base.TrackedExecutor;
 import io.elastickv.embedded.internal.placement.plan.model.DataSize;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots;
@@ -21,7 +22,6 @@ import java.nio.channels.ClosedByInterruptException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,11 +47,11 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
     /** The approximate size of an entry's lengths, version and expiry time in a checkpoint. */
     static final long ENTRY_OVERHEAD_BYTES = 12;
 
-    private final int group;
-    private final ShardStateMachine machine;
+    final int group;
+    final ShardStateMachine machine;
     private final CheckpointDirectory directory;
     private final SnapshotFetcher fetcher;
-    private final TrackedExecutor background;
+    final TrackedExecutor background;
     private final int retained;
     private final DutyCycle pace;
     private final CheckpointMetrics figures;
@@ -296,40 +296,22 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
 
     @Override
     public void fetch(String node, long leastIndex, FetchCallback callback) {
-        SnapshotFetcher.Callback told = new SnapshotFetcher.Callback() {
-            @Override
-            public void fetched(CheckpointManifest manifest, boolean fitsBeside, Runnable release) {
-                callback.fetched(new FetchedSnapshot(
-                        machine,
-                        directory,
-                        manifest,
-                        fitsBeside,
-                        ShardCheckpoints.this::later,
-                        () -> installed(manifest),
-                        release));
-            }
-
-            @Override
-            public void failed(Throwable cause) {
-                callback.failed(cause);
-            }
-        };
         if (!machine.unsafeChildren().isEmpty()) {
-            told.failed(new IllegalStateException(
+            callback.failed(new IllegalStateException(
                     "cannot fetch a snapshot until these shards, which were split off from this shard,"
                             + " have their own checkpoints: "
                             + machine.unsafeChildren()));
             return;
         }
         SnapshotFetch current = fetch;
-        if (current != null && current.resumeFrom(node, leastIndex, told)) {
+        if (current != null && current.resumeFrom(node, leastIndex, callback)) {
             return;
         }
         cancelFetch();
-        fetch = fetcher.fetch(node, group, leastIndex, directory, background, this::footprint, told);
+        fetch = fetcher.fetch(this, node, leastIndex, callback);
     }
 
-    private DataSize footprint() {
+    DataSize footprint() {
         if (isOnDisk()) {
             return DataSize.NONE; // Discarding the state would free nothing, because the checkpoints share its files.
         }
@@ -346,17 +328,15 @@ public final class ShardCheckpoints implements GroupSnapshots, AutoCloseable {
         }
     }
 
-    private void installed(CheckpointManifest manifest) {
+    void installed(CheckpointManifest manifest) {
         markSound();
         figures.installed(manifest.totalBytes());
         later(() -> deleteUnusableBefore(manifest.index()));
     }
 
-    private void later(Runnable task) {
-        try {
-            background.execute(task);
-        } catch (RejectedExecutionException e) {
-            LOG.debug("the node is closing", e);
+    /** Runs a task in the background, or on the calling thread if the node is closing. */
+    void later(Runnable task) {
+        if (!Tasks.tryExecute(background, task, "the node is closing")) {
             task.run(); // The old state must be freed even when the node is closing.
         }
     }

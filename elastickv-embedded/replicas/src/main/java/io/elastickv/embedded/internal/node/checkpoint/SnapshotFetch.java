@@ -4,8 +4,8 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.placement.plan.model.DataSize;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.FetchCallback;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDamagedException;
-import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
 import io.elastickv.embedded.internal.storage.checkpoint.StagedCheckpoint;
 import io.elastickv.embedded.internal.storage.checkpoint.StagedCheckpoint.Piece;
@@ -14,10 +14,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,16 +47,14 @@ final class SnapshotFetch {
 
     private final SnapshotFetcher host;
     private final int group;
-    private final CheckpointDirectory directory;
-    private final Executor background;
-    private final Supplier<DataSize> current;
+    private final ShardCheckpoints replica;
     private final long startedNanos;
 
     // All of the following fields are guarded by this.
     private String source;
     private @Nullable String alternative;
     private long leastIndex;
-    private SnapshotFetcher.@Nullable Callback callback;
+    private @Nullable FetchCallback callback;
     private @Nullable StagedCheckpoint staged;
     private long lease;
     /** The number of the current attempt to open the checkpoint. Replies to earlier attempts are ignored. */
@@ -72,21 +68,12 @@ final class SnapshotFetch {
     private boolean begun;
 
     SnapshotFetch(
-            SnapshotFetcher host,
-            String source,
-            int group,
-            long leastIndex,
-            CheckpointDirectory directory,
-            Executor background,
-            Supplier<DataSize> current,
-            SnapshotFetcher.Callback callback) {
+            SnapshotFetcher host, ShardCheckpoints replica, String source, long leastIndex, FetchCallback callback) {
         this.host = host;
         this.source = source;
-        this.group = group;
+        this.group = replica.group;
         this.leastIndex = leastIndex;
-        this.directory = directory;
-        this.background = background;
-        this.current = current;
+        this.replica = replica;
         this.callback = callback;
         this.startedNanos = host.nanos.getAsLong();
         this.progressNanos = startedNanos;
@@ -114,8 +101,8 @@ final class SnapshotFetch {
      *
      * @return false if the transfer has ended or its snapshot is too old
      */
-    boolean resumeFrom(String node, long newLeastIndex, SnapshotFetcher.Callback newCallback) {
-        SnapshotFetcher.Callback old;
+    boolean resumeFrom(String node, long newLeastIndex, FetchCallback newCallback) {
+        FetchCallback old;
         synchronized (this) {
             old = callback;
             StagedCheckpoint coming = staged;
@@ -182,15 +169,14 @@ final class SnapshotFetch {
             reopen(number, "the source node has no such replica");
         } else {
             long newLease = answer.getLong();
-            byte[] manifest = new byte[answer.remaining()];
-            answer.get(manifest);
+            byte[] manifest = ByteReader.from(answer).getRest();
             background(() -> stage(number, newLease, manifest));
         }
     }
 
     private void background(Runnable task) {
         try {
-            background.execute(task);
+            replica.background.execute(task);
         } catch (RejectedExecutionException e) {
             LOG.debug("{}: the replica is closing", GroupName.of(group), e);
             end(null, new IOException("the replica is closing"));
@@ -225,7 +211,7 @@ final class SnapshotFetch {
     /** Prepares the local files for the given manifest and starts reading. Runs on a background thread. */
     private void stage(int number, long newLease, byte[] manifest) {
         try {
-            StagedCheckpoint coming = directory.stage(manifest);
+            StagedCheckpoint coming = replica.directory().stage(manifest);
             CheckpointManifest what = coming.manifest();
             StagedCheckpoint earlier;
             synchronized (this) {
@@ -244,7 +230,7 @@ final class SnapshotFetch {
                 inFlight = 0;
                 incomplete = false;
                 progressNanos = host.nanos.getAsLong();
-                host.memory.reserveGrowth(this, footprint(what), current);
+                host.memory.reserveGrowth(this, footprint(what), replica::footprint);
             }
             if (earlier != null && earlier != coming) {
                 earlier.abandon();
@@ -259,7 +245,7 @@ final class SnapshotFetch {
     private DataSize footprint(CheckpointManifest manifest) {
         long dataBytes = manifest.totalBytes() - ShardCheckpoints.ENTRY_OVERHEAD_BYTES * manifest.keys();
         return new DataSize(
-                manifest.keys(), Math.max(0, dataBytes), current.get().indexBytes());
+                manifest.keys(), Math.max(0, dataBytes), replica.footprint().indexBytes());
     }
 
     // ---- reading
@@ -403,7 +389,7 @@ final class SnapshotFetch {
     }
 
     private void end(@Nullable CheckpointManifest fetched, @Nullable Throwable cause) {
-        SnapshotFetcher.Callback told;
+        FetchCallback told;
         StagedCheckpoint rest;
         boolean counted;
         synchronized (this) {
@@ -423,7 +409,8 @@ final class SnapshotFetch {
             return;
         }
         if (fetched != null) {
-            told.fetched(fetched, host.memory.reserveSecondCopy(this, footprint(fetched)), () -> host.ended(this));
+            boolean fitsBeside = host.memory.reserveSecondCopy(this, footprint(fetched));
+            told.fetched(new FetchedSnapshot(replica, fetched, fitsBeside, () -> host.ended(this)));
         } else {
             told.failed(cause == null ? new IOException("the snapshot transfer failed for an unknown reason") : cause);
         }

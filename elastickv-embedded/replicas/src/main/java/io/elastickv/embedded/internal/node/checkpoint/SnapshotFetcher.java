@@ -1,14 +1,10 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
 import io.elastickv.embedded.internal.node.base.Timer;
-import io.elastickv.embedded.internal.placement.plan.model.DataSize;
-import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
-import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
+import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.FetchCallback;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import java.util.ArrayDeque;
-import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
 /** Fetches snapshots from other nodes and limits the number of concurrent transfers. Thread-safe. */
 public final class SnapshotFetcher {
@@ -26,20 +22,6 @@ public final class SnapshotFetcher {
         void call(String node, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
     }
 
-    /** Receives the result of a fetch, exactly once and on any thread. */
-    interface Callback {
-        /**
-         * Called when the snapshot is stored and verified.
-         *
-         * @param fitsBeside whether the node has memory for both the snapshot and the replica's old state
-         * @param release must be run once, when the snapshot has been installed or dropped. Until then, the transfer
-         *     counts as running and keeps its memory reservation.
-         */
-        void fetched(CheckpointManifest manifest, boolean fitsBeside, Runnable release);
-
-        void failed(Throwable cause);
-    }
-
     final Calls calls;
     final Timer timer;
     final LongSupplier nanos;
@@ -55,20 +37,9 @@ public final class SnapshotFetcher {
         this.nanos = nanos;
     }
 
-    /**
-     * Starts fetching a snapshot, or queues the fetch if too many are running. The executor {@code background} writes
-     * the received files. {@code current} measures the state that the snapshot will replace.
-     */
-    SnapshotFetch fetch(
-            String node,
-            int group,
-            long leastIndex,
-            CheckpointDirectory directory,
-            Executor background,
-            Supplier<DataSize> current,
-            Callback callback) {
-        SnapshotFetch fetch =
-                new SnapshotFetch(this, node, group, leastIndex, directory, background, current, callback);
+    /** Starts or queues a transfer. The callback receives the result exactly once, on any thread. */
+    SnapshotFetch fetch(ShardCheckpoints replica, String node, long leastIndex, FetchCallback callback) {
+        SnapshotFetch fetch = new SnapshotFetch(this, replica, node, leastIndex, callback);
         boolean now;
         synchronized (this) {
             now = running < MAX_RUNNING;

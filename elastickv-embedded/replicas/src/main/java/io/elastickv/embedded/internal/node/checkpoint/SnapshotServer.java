@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.checkpoint;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.RateLimiter;
+import io.elastickv.embedded.internal.node.base.Tasks;
 import io.elastickv.embedded.internal.node.base.Timer;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory.Hold;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
@@ -13,7 +14,6 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.IntConsumer;
@@ -227,11 +227,7 @@ public final class SnapshotServer {
     }
 
     private void run(Runnable task) {
-        try {
-            readers.execute(task);
-        } catch (RejectedExecutionException e) {
-            LOG.debug("a snapshot request is not answered because the node is closing", e);
-        }
+        Tasks.tryExecute(readers, task, "a snapshot request is not answered because the node is closing");
     }
 
     private static void reply(Responder responder, byte status) {

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.control;
 
+import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.node.replica.ShardMembers;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import io.elastickv.embedded.internal.raft.MemberId;
@@ -57,11 +58,10 @@ final class ChangePlanner {
      * The outcome of a requested membership change for which the leader has nothing to do right now. The change is
      * complete, impossible or still pending.
      *
-     * @param done whether the change is complete
-     * @param impossible whether the change can never succeed
+     * @param state {@code DONE}, {@code REFUSED} if the change can never succeed, or {@code LATER}
      * @param why a human-readable explanation
      */
-    record Answer(boolean done, boolean impossible, String why) implements Step {}
+    record Answer(State state, String why) implements Step {}
 
     /**
      * The leader's observations.
@@ -220,33 +220,32 @@ final class ChangePlanner {
     static Step add(LeaderView observations, String node) {
         Configuration configuration = observations.configuration();
         if (!observations.directories().containsKey(node)) {
-            return new Answer(false, true, "there is no node " + node + " that stores data");
+            return new Answer(State.REFUSED, "there is no node " + node + " that stores data");
         }
         if (observations.memberOn(node, configuration.voters(), false) != null) {
             return observations.committed()
-                    ? new Answer(true, false, "there is a replica on node " + node)
-                    : new Answer(false, false, "the promotion of the new replica to a voter is being committed");
+                    ? new Answer(State.DONE, "there is a replica on node " + node)
+                    : new Answer(State.LATER, "the promotion of the new replica to a voter is being committed");
         }
         String learner = observations.memberOn(node, configuration.learners(), false);
         if (learner != null
                 && observations.standby().contains(node)
                 && observations.committed()
                 && observations.hasCaughtUp(learner)) {
-            return new Answer(true, false, "there is a non-voting replica on node " + node);
+            return new Answer(State.DONE, "there is a non-voting replica on node " + node);
         }
         if (learner != null) {
             PeerProgress peer = observations.progress().get(learner);
             return new Answer(
-                    false,
-                    false,
+                    State.LATER,
                     "the replica on node " + node + " is catching up"
                             + (peer == null ? "" : " and has the log up to entry " + peer.matchIndex()));
         }
         if (!observations.committed()) {
-            return new Answer(false, false, "another membership change is being committed");
+            return new Answer(State.LATER, "another membership change is being committed");
         }
         if (!observations.reachable().contains(node)) {
-            return new Answer(false, false, "node " + node + " cannot be reached");
+            return new Answer(State.LATER, "node " + node + " cannot be reached");
         }
         return observations.make(node);
     }
@@ -270,14 +269,14 @@ final class ChangePlanner {
         }
         if (member == null) {
             return observations.committed()
-                    ? new Answer(true, false, "there is no replica on node " + node)
-                    : new Answer(false, false, "the removal is being committed");
+                    ? new Answer(State.DONE, "there is no replica on node " + node)
+                    : new Answer(State.LATER, "the removal is being committed");
         }
         if (configuration.voters().equals(List.of(member))) {
-            return new Answer(false, true, "the replica on node " + node + " is the last one");
+            return new Answer(State.REFUSED, "the replica on node " + node + " is the last one");
         }
         if (!observations.committed()) {
-            return new Answer(false, false, "another membership change is being committed");
+            return new Answer(State.LATER, "another membership change is being committed");
         }
         Configuration without = configuration.without(member);
         int remaining = ShardMembers.nodes(without).size();
@@ -285,16 +284,14 @@ final class ChangePlanner {
             // Learners are promoted once they have caught up, so the removal may become possible.
             boolean impossible = remaining + without.learners().size() < leastVoters;
             return new Answer(
-                    false,
-                    impossible,
+                    impossible ? State.REFUSED : State.LATER,
                     "the replica on node " + node + " is still needed, because only " + remaining + " of " + leastVoters
                             + " replicas would remain");
         }
         long able = without.voters().stream().filter(observations::canVote).count();
         if (configuration.isVoter(member) && able < without.voters().size() / 2 + 1) {
             return new Answer(
-                    false,
-                    false,
+                    State.LATER,
                     "without node " + node + ", only " + able + " of "
                             + without.voters().size() + " replicas could vote now, which is not a majority");
         }

@@ -7,7 +7,6 @@ import io.elastickv.embedded.internal.command.field.CopyId;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
-import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.shard.ChunkCopy;
 import io.elastickv.embedded.internal.shard.ShardStateMachine.Ownership;
 import java.util.function.Consumer;
@@ -110,7 +109,7 @@ final class ChunkTransfer {
 
     private ChunkCopy newCopy() {
         long attempt = context.attempts().applyAsLong(term);
-        CopyId id = new CopyId(host.group().groupId(), give.epoch(), give.first(), give.last(), attempt);
+        CopyId id = new CopyId(host.groupId(), give.epoch(), give.first(), give.last(), attempt);
         return new ChunkCopy(host.stateMachine(), id, sizes.copyLimits());
     }
 
@@ -224,9 +223,9 @@ final class ChunkTransfer {
     private void give() {
         readyToGive = true;
         byte[] command = SlotMoves.encoded(give);
-        int shard = host.group().groupId();
+        int shard = host.groupId();
         String leader = context.owners().leaderOf(shard);
-        if (leader == null || host.group().status().role() == Role.LEADER) {
+        if (leader == null || host.isLeader()) {
             context.owners().propose(host, command, onLoop(this::continueAfter), SlotMoves.GIVEN);
         } else {
             // Even if the leader reports that the command succeeded, the transfer must wait until the local replica has

@@ -37,7 +37,7 @@ final class ChunkTransfers {
      * @return false if there is no such transfer, in which case {@code answer} is not called
      */
     boolean report(ShardHost host, GiveSlots give, TargetShard target, Consumer<Answer> answer) {
-        int shard = host.group().groupId();
+        int shard = host.groupId();
         ChunkTransfer transfer = running.get(shard);
         if (transfer != null && transfer.moves(host, give)) {
             if (!target.leader().isEmpty()) {
@@ -58,7 +58,7 @@ final class ChunkTransfers {
 
     /** Starts a transfer, and passes its outcome to {@code answer}. Must be called on the source shard's event loop. */
     void start(ShardHost host, GiveSlots give, TargetShard target, Consumer<Answer> answer) {
-        int shard = host.group().groupId();
+        int shard = host.groupId();
         refusals.remove(shard);
         AtomicReference<ChunkTransfer> self = new AtomicReference<>();
         ChunkTransfer transfer = new ChunkTransfer(context, host, give, target, outcome -> {

@@ -27,17 +27,13 @@ import org.jspecify.annotations.Nullable;
  */
 public class ControlClient {
 
-    private final ReplicaChanges.Calls calls;
+    final Rpc rpc;
     private final Environment environment;
 
     /** Creates a client that sends its requests through {@code rpc}. */
     public ControlClient(Environment environment, Rpc rpc) {
-        this(rpc::call, environment);
-    }
-
-    ControlClient(ReplicaChanges.Calls calls, Environment environment) {
-        this.calls = calls;
         this.environment = environment;
+        this.rpc = rpc;
     }
 
     /** Returns the handler that answers a request without the network, or null to send the request. */
@@ -126,7 +122,7 @@ public class ControlClient {
             RpcCallback callback = RpcCallback.of(
                     answer -> future.complete(ByteReader.from(answer).getRest()),
                     failure -> future.completeExceptionally(new IOException(failure.name())));
-            calls.call(node, method, request, nanos, callback);
+            rpc.call(node, method, request, nanos, callback);
         }
         try {
             return environment.get(future, nanos);

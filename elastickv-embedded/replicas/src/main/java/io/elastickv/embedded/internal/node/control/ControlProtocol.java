@@ -6,9 +6,8 @@ import io.elastickv.api.ReplicaInfo;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Answer;
-import io.elastickv.embedded.internal.common.ClusterVersion;
-import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.placement.load.MemoryReport;
 import io.elastickv.embedded.internal.placement.plan.model.DataSize;
@@ -19,7 +18,6 @@ import io.elastickv.embedded.internal.raft.core.model.PeerProgress;
 import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
 import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -27,8 +25,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executor;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -54,7 +50,6 @@ public final class ControlProtocol extends ControlClient {
     private static final byte[] NOTHING = {};
 
     private final String self;
-    private final ReplicaChanges.Calls calls;
     private final Map<Integer, ShardHost> shards;
     private final ReplicaChanges changes;
     private final OwnershipChanges owners;
@@ -62,23 +57,14 @@ public final class ControlProtocol extends ControlClient {
     private final Map<Integer, RpcHandler> handlers = new HashMap<>();
     private volatile boolean refusing;
 
-    public ControlProtocol(
-            String self,
-            ReplicaChanges.Calls calls,
-            BiConsumer<Integer, RpcHandler> register,
-            Environment environment,
-            Map<Integer, ShardHost> shards,
-            ReplicaChanges changes,
-            Executor readers,
-            SlotMoves.Sizes sizes,
-            ClusterVersion version) {
-        super(calls, environment);
+    public ControlProtocol(NodeContext context, ReplicaChanges changes) {
+        super(context.config().environment(), context.channel().rpc());
         this.changes = changes;
-        this.self = self;
-        this.calls = calls;
-        this.shards = shards;
+        this.self = context.config().name();
+        this.shards = context.hosts();
         this.owners = new OwnershipChanges(self, shards);
-        this.moves = new SlotMoves(owners, calls, readers, sizes, version);
+        SlotMoves.Sizes sizes = environment().adapt(SlotMoves.Sizes.class, SlotMoves.Sizes.DEFAULTS);
+        this.moves = new SlotMoves(owners, rpc::call, context.threads().readers(), sizes, context.version());
         answer(RpcMethods.REPLICATION_STATUS, this::onReplication);
         answer(RpcMethods.TRANSFER_LEADERSHIP, this::onTransfer);
         answer(RpcMethods.APPLIED_INDEX, this::onApplied);
@@ -96,8 +82,7 @@ public final class ControlProtocol extends ControlClient {
                 (from, in, to) -> moves.absorb(OwnershipProtocol.Absorb.decode(in), replyTo(to)));
         answer(RpcMethods.MERGE_TAKE_IN, (from, in, to) -> {
             int shard = in.getInt();
-            byte[] command = new byte[in.remaining()];
-            in.get(command);
+            byte[] command = ByteReader.from(in).getRest();
             moves.target().takeIn(shard, command, replyTo(to));
         });
         answer(RpcMethods.MERGE_CHECK_MEMORY, (from, in, to) -> {
@@ -109,7 +94,7 @@ public final class ControlProtocol extends ControlClient {
         answer(
                 RpcMethods.FENCE_EPOCH,
                 (from, in, to) -> owners.fence(in.getInt(), in.getLong(), in.getLong(), replyTo(to)));
-        handlers.forEach(register);
+        handlers.forEach(rpc::register);
     }
 
     /** Makes this node refuse all further leadership transfers. */
@@ -278,35 +263,23 @@ public final class ControlProtocol extends ControlClient {
 
     private void onTransfer(String from, ByteBuffer payload, Responder responder) {
         ShardHost shard = payload.remaining() > 4 ? shards.get(payload.getInt()) : null;
-        if (shard == null) {
+        if (shard == null || !shard.isLeader()) {
             responder.reply(NO);
             return;
         }
-        byte[] name = new byte[payload.remaining()];
-        payload.get(name);
-        String target = new String(name, UTF_8);
-        if (shard.group().status().role() != Role.LEADER) {
-            responder.reply(NO);
-            return;
-        }
+        String target = new String(ByteReader.from(payload).getRest(), UTF_8);
         // Before transferring the leadership, ask the intended successor how much of the log it has applied. A new
         // leader cannot serve requests until it has applied its log. The current leader knows only which entries the
         // successor has stored, not which entries the successor has applied.
-        byte[] request = ByteWriter.encode(out -> out.putInt(shard.group().groupId()));
-        calls.call(target, RpcMethods.APPLIED_INDEX, request, APPLIED_TIMEOUT_NANOS, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer answer) {
-                long applied = answer.remaining() == Long.BYTES ? answer.getLong() : -1;
-                shard.loop()
-                        .executeUnlessEnded(() ->
-                                responder.reply(shard.group().leadership().transferTo(target, applied) ? YES : NO));
-            }
-
-            @Override
-            public void failure(RpcFailure failure) {
-                responder.reply(NO);
-            }
-        });
+        byte[] request = ByteWriter.encode(out -> out.putInt(shard.groupId()));
+        Consumer<ByteBuffer> transfer = answer -> {
+            long applied = answer.remaining() == Long.BYTES ? answer.getLong() : -1;
+            shard.loop()
+                    .executeUnlessEnded(
+                            () -> responder.reply(shard.group().leadership().transferTo(target, applied) ? YES : NO));
+        };
+        RpcCallback callback = RpcCallback.of(transfer, failure -> responder.reply(NO));
+        rpc.call(target, RpcMethods.APPLIED_INDEX, request, APPLIED_TIMEOUT_NANOS, callback);
     }
 
     private void onApplied(String from, ByteBuffer payload, Responder responder) {

@@ -99,7 +99,7 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
 
     @Override
     public void request(ShardHost leader, String node, boolean restores, Consumer<Answer> outcome) {
-        int shard = leader.group().groupId();
+        int shard = leader.groupId();
         if (shard == Catalog.GROUP) {
             // Always accept a replica of the catalog (the Raft group for cluster metadata), without a reservation. The
             // catalog is tiny. Also, the cluster needs a working catalog to replace the lost replicas of any shard.
@@ -122,22 +122,13 @@ public final class MemoryReservations implements ReplicaChanges.Admission {
             Consumer<Answer> outcome) {
         byte[] request = ByteWriter.encode(
                 out -> MemoryReport.write(footprint, out.putInt(shard).putBoolean(restores)));
-        calls.call(node, RpcMethods.RESERVE_MEMORY, request, TIMEOUT_NANOS, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer answer) {
-                outcome.accept(decodeAnswer(node, answer));
-            }
-
-            @Override
-            public void failure(RpcFailure failure) {
-                // Treat the failure NOT_SENT as a granted reservation. NOT_SENT is reported if the node has no handler
-                // for this request. Such a node runs an earlier release, which accepts every replica.
-                outcome.accept(
-                        failure == RpcFailure.NOT_SENT
-                                ? Answer.DONE
-                                : Answer.later("node " + node + " does not answer"));
-            }
+        RpcCallback callback = RpcCallback.of(answer -> outcome.accept(decodeAnswer(node, answer)), failure -> {
+            // Treat the failure NOT_SENT as a granted reservation. NOT_SENT is reported if the node has no handler
+            // for this request. Such a node runs an earlier release, which accepts every replica.
+            outcome.accept(
+                    failure == RpcFailure.NOT_SENT ? Answer.DONE : Answer.later("node " + node + " does not answer"));
         });
+        calls.call(node, RpcMethods.RESERVE_MEMORY, request, TIMEOUT_NANOS, callback);
     }
 
     private static Answer decodeAnswer(String node, ByteBuffer answer) {

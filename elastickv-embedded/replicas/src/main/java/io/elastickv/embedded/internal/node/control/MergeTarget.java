@@ -160,8 +160,7 @@ final class MergeTarget {
             return ALREADY_OWNED;
         }
         if (now.epoch() >= epoch || now.given() != null || owned.isEmpty() || owned.last() + 1 != first) {
-            return Answer.later(
-                    "shard " + host.group().groupId() + " has epoch " + now.epoch() + " and slots " + owned);
+            return Answer.later("shard " + host.groupId() + " has epoch " + now.epoch() + " and slots " + owned);
         }
         return null;
     }

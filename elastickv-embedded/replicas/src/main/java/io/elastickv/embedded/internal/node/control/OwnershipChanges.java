@@ -1,23 +1,19 @@
 package io.elastickv.embedded.internal.node.control;
 
-import io.elastickv.embedded.internal.command.Command;
-import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.CommandResult;
-import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
+import io.elastickv.embedded.internal.node.base.Tasks;
 import io.elastickv.embedded.internal.node.control.OwnershipProtocol.Owned;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.raft.contract.ReadCallback;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
-import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.shard.ShardStateMachine.Ownership;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -74,7 +70,7 @@ final class OwnershipChanges {
                 answer.accept(Answer.done("the shard's epoch is " + now));
             } else {
                 OwnershipCommand.RaiseEpoch command = new OwnershipCommand.RaiseEpoch(expectedEpoch, epoch);
-                propose(host, command, answer, "the shard's epoch is " + epoch);
+                propose(host, SlotMoves.encoded(command), answer, "the shard's epoch is " + epoch);
             }
         });
     }
@@ -115,7 +111,7 @@ final class OwnershipChanges {
                 request.child(),
                 request.childEpoch(),
                 firstMembers(host.member(), committed).encode());
-        propose(host, command, answer, "the shard is split");
+        propose(host, SlotMoves.encoded(command), answer, "the shard is split");
     }
 
     /**
@@ -144,10 +140,6 @@ final class OwnershipChanges {
         return new Configuration(present.version(), voters, List.of());
     }
 
-    private void propose(ShardHost host, Command command, Consumer<Answer> answer, String done) {
-        propose(host, CommandCodec.encode(Envelope.of(command)), answer, done);
-    }
-
     /**
      * Proposes the encoded command {@code envelope} to the shard. Call this method only from a callback that
      * {@link #onLeader} runs. The log takes ownership of the array.
@@ -163,7 +155,7 @@ final class OwnershipChanges {
                     // reports success.
                     answer.accept(Answer.later("the shard's epoch has changed to " + wrong.epoch()));
                 } else {
-                    LOG.debug("node {}: shard {}: {}", self, host.group().groupId(), done);
+                    LOG.debug("node {}: shard {}: {}", self, host.groupId(), done);
                     answer.accept(Answer.done(done));
                 }
             }
@@ -195,7 +187,7 @@ final class OwnershipChanges {
         ReadCallback then = new ReadCallback() {
             @Override
             public void ready(long leaderWallMillis) {
-                if (host.group().status().role() == Role.LEADER) {
+                if (host.isLeader()) {
                     step.accept(host);
                 } else {
                     otherwise.run();
@@ -207,10 +199,10 @@ final class OwnershipChanges {
                 otherwise.run();
             }
         };
-        try {
-            host.loop().execute(() -> host.group().read(then));
-        } catch (RejectedExecutionException e) {
-            LOG.debug("an ownership request was dropped because the event loop has stopped", e);
+        if (!Tasks.tryExecute(
+                host.loop(),
+                () -> host.group().read(then),
+                "an ownership request was dropped because the event loop has stopped")) {
             otherwise.run();
         }
     }

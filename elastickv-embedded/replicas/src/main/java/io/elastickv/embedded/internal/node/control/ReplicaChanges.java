@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.base.Peers;
+import io.elastickv.embedded.internal.node.base.Tasks;
 import io.elastickv.embedded.internal.node.control.ReplicaProtocol.Made;
 import io.elastickv.embedded.internal.node.directory.Identities;
 import io.elastickv.embedded.internal.node.directory.SplitOrigin;
@@ -22,7 +23,6 @@ import io.elastickv.embedded.internal.raft.core.model.MemberChange;
 import io.elastickv.embedded.internal.raft.core.model.PeerProgress;
 import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -30,7 +30,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -93,22 +92,11 @@ public final class ReplicaChanges {
     private final AtomicInteger passes = new AtomicInteger();
 
     /**
-     * Creates an instance that creates replicas without checking for free memory.
+     * Creates an instance that asks {@code admission} before it creates a replica.
      *
      * @param silenceNanos the time without a response after which a replica is considered unavailable; must be longer
      *     than the heartbeat interval
      */
-    public ReplicaChanges(
-            String self,
-            Map<Integer, ShardHost> shards,
-            Identities identities,
-            Peers peers,
-            Calls calls,
-            long silenceNanos) {
-        this(self, shards, identities, peers, calls, Admission.UNLIMITED, silenceNanos);
-    }
-
-    /** Creates an instance that asks {@code admission} before it creates a replica. */
     public ReplicaChanges(
             String self,
             Map<Integer, ShardHost> shards,
@@ -137,7 +125,7 @@ public final class ReplicaChanges {
             if (status.role() == Role.LEADER
                     && ChangePlanner.needsRepair(status.committedConfiguration(), directories, standby)) {
                 onLoop(host, () -> {
-                    if (leads(host)) {
+                    if (host.isLeader()) {
                         take(host, ChangePlanner.repair(observations(host, "")));
                     }
                 });
@@ -152,7 +140,7 @@ public final class ReplicaChanges {
     }
 
     private void makeMissing(ShardHost host, int turn) {
-        if (leads(host)) {
+        if (host.isLeader()) {
             List<ChangePlanner.Make> unmade = ChangePlanner.missingSinceSplit(
                     observations(host, ""), host.origin().members());
             if (!unmade.isEmpty()) {
@@ -164,44 +152,41 @@ public final class ReplicaChanges {
     /** Takes the next step of a requested change, and reports the progress to {@code answer}. */
     void ask(ReplicaProtocol.Change request, Consumer<Answer> answer) {
         ShardHost host = shards.get(request.shard());
-        if (host == null) {
+        boolean taken = host != null && onLoop(host, () -> takeStep(host, request, answer));
+        if (!taken) {
+            answer.accept(Answer.noLeader(""));
+        }
+    }
+
+    private void takeStep(ShardHost host, ReplicaProtocol.Change request, Consumer<Answer> answer) {
+        if (!host.isLeader()) {
             answer.accept(Answer.noLeader(""));
             return;
         }
-        boolean taken = onLoop(host, () -> {
-            if (!leads(host)) {
-                answer.accept(Answer.noLeader(""));
-                return;
+        ChangePlanner.LeaderView observations =
+                observations(host, request.add() && !request.learner() ? request.node() : "");
+        ChangePlanner.Step step = request.add()
+                ? ChangePlanner.add(observations, request.node())
+                : ChangePlanner.remove(observations, request.node(), request.leastVoters());
+        if (step instanceof ChangePlanner.Answer known) {
+            State state = known.state();
+            String progress = request.add() && state != State.DONE ? progressOf(host, request.node()) : "";
+            if (request.add() && state == State.LATER) {
+                // Promote a learner that has caught up now, instead of at the next periodic repair.
+                take(host, ChangePlanner.repair(observations));
             }
-            ChangePlanner.LeaderView observations =
-                    observations(host, request.add() && !request.learner() ? request.node() : "");
-            ChangePlanner.Step step = request.add()
-                    ? ChangePlanner.add(observations, request.node())
-                    : ChangePlanner.remove(observations, request.node(), request.leastVoters());
-            if (step instanceof ChangePlanner.Answer known) {
-                State state = known.done() ? State.DONE : known.impossible() ? State.REFUSED : State.LATER;
-                String progress = request.add() && !known.done() ? progressOf(host, request.node()) : "";
-                if (request.add() && state == State.LATER) {
-                    // Promote a learner that has caught up now, instead of at the next periodic repair.
-                    take(host, ChangePlanner.repair(observations));
-                }
-                answer.accept(new Answer(state, progress.isEmpty() ? known.why() : known.why() + "; " + progress));
-                return;
-            }
-            String refusal = step instanceof ChangePlanner.Make
-                    ? refusals.recent(
-                            request.shard(), request.node(), host.loop().nowNanos())
-                    : null;
-            if (refusal != null) {
-                answer.accept(Answer.refused(refusal));
-            } else {
-                String problem = lastProblems.get(request.shard());
-                take(host, step);
-                answer.accept(Answer.later(problem == null ? "the change has started" : problem));
-            }
-        });
-        if (!taken) {
-            answer.accept(Answer.noLeader(""));
+            answer.accept(new Answer(state, progress.isEmpty() ? known.why() : known.why() + "; " + progress));
+            return;
+        }
+        String refusal = step instanceof ChangePlanner.Make
+                ? refusals.recent(request.shard(), request.node(), host.loop().nowNanos())
+                : null;
+        if (refusal != null) {
+            answer.accept(Answer.refused(refusal));
+        } else {
+            String problem = lastProblems.get(request.shard());
+            take(host, step);
+            answer.accept(Answer.later(problem == null ? "the change has started" : problem));
         }
     }
 
@@ -211,13 +196,13 @@ public final class ReplicaChanges {
      */
     public void leaderless(String node, int shard) {
         ShardHost host = shards.get(shard);
-        if (host == null || host.group().status().role() != Role.LEADER) {
+        if (host == null || !host.isLeader()) {
             return;
         }
         onLoop(host, () -> {
             boolean isMember = host.group().configuration().members().stream()
                     .anyMatch(member -> MemberId.node(member).equals(node));
-            if (leads(host)
+            if (host.isLeader()
                     && !isMember
                     && !making.contains(shard)
                     && orphans.isLasting(shard, node, host.loop().nowNanos())) {
@@ -242,10 +227,6 @@ public final class ReplicaChanges {
     boolean isLost(String member) {
         String nodeId = identities.nodeIdOf(MemberId.node(member));
         return nodeId != null && !ShardMembers.isIn(member, nodeId);
-    }
-
-    private static boolean leads(ShardHost host) {
-        return host.group().status().role() == Role.LEADER;
     }
 
     private Map<String, String> directories() {
@@ -301,7 +282,7 @@ public final class ReplicaChanges {
     }
 
     private void change(ShardHost host, MemberChange change, Runnable then) {
-        int shard = host.group().groupId();
+        int shard = host.groupId();
         host.group().changeMembers(change, new MembershipCallback() {
             @Override
             public void committed() {
@@ -329,7 +310,7 @@ public final class ReplicaChanges {
 
     /** Requests that a node create a replica, and then adds the replica as a learner. */
     private void make(ShardHost host, ChangePlanner.Make make) {
-        int shard = host.group().groupId();
+        int shard = host.groupId();
         String nodeId = identities.nodeIdOf(make.node());
         long nowNanos = host.loop().nowNanos();
         if (nodeId == null || refusals.recent(shard, make.node(), nowNanos) != null || !making.add(shard)) {
@@ -352,42 +333,40 @@ public final class ReplicaChanges {
     }
 
     private void makeAdmitted(ShardHost host, ChangePlanner.Make make, String nodeId) {
-        int shard = host.group().groupId();
+        int shard = host.groupId();
         SplitOrigin origin = host.origin().isSplitOff() ? host.origin() : null;
         byte[] request = new ReplicaProtocol.Make(
                         shard, nodeId, make.key(), origin, host.group().status().committedConfiguration())
                 .encode();
-        calls.call(make.node(), RpcMethods.CREATE_REPLICA, request, MAKE_TIMEOUT_NANOS, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer answer) {
-                try {
-                    Made made = Made.decode(answer);
-                    if (made.made()) {
-                        ReplicaKey key = ReplicaKey.parse(made.text());
-                        // Add the new replica as a learner right away, because only the very next membership change can
-                        // add it. For example, if the group's Raft configuration has version 6, the replica's ID
-                        // contains version 7, and only configuration 7 may add that ID. If another change becomes
-                        // configuration 7, the replica can never join.
-                        onLoop(host, () -> {
-                            making.remove(shard);
-                            join(host, make.node(), nodeId, key);
-                        });
-                    } else {
-                        making.remove(shard);
-                        recordProblem(shard, "node " + make.node() + " did not create the replica: " + made.text());
-                    }
-                } catch (IllegalArgumentException e) {
-                    making.remove(shard);
-                    recordProblem(shard, "the answer of node " + make.node() + " cannot be read: " + e.getMessage());
-                }
-            }
-
-            @Override
-            public void failure(RpcFailure failure) {
-                making.remove(shard);
-                recordProblem(shard, "node " + make.node() + " does not answer");
-            }
+        RpcCallback callback = RpcCallback.of(answer -> onMade(host, make, nodeId, answer), failure -> {
+            making.remove(shard);
+            recordProblem(shard, "node " + make.node() + " does not answer");
         });
+        calls.call(make.node(), RpcMethods.CREATE_REPLICA, request, MAKE_TIMEOUT_NANOS, callback);
+    }
+
+    private void onMade(ShardHost host, ChangePlanner.Make make, String nodeId, ByteBuffer answer) {
+        int shard = host.groupId();
+        try {
+            Made made = Made.decode(answer);
+            if (made.made()) {
+                ReplicaKey key = ReplicaKey.parse(made.text());
+                // Add the new replica as a learner right away, because only the very next membership change can
+                // add it. For example, if the group's Raft configuration has version 6, the replica's ID
+                // contains version 7, and only configuration 7 may add that ID. If another change becomes
+                // configuration 7, the replica can never join.
+                onLoop(host, () -> {
+                    making.remove(shard);
+                    join(host, make.node(), nodeId, key);
+                });
+            } else {
+                making.remove(shard);
+                recordProblem(shard, "node " + make.node() + " did not create the replica: " + made.text());
+            }
+        } catch (IllegalArgumentException e) {
+            making.remove(shard);
+            recordProblem(shard, "the answer of node " + make.node() + " cannot be read: " + e.getMessage());
+        }
     }
 
     private void recordProblem(int shard, String why) {
@@ -400,26 +379,23 @@ public final class ReplicaChanges {
     private void join(ShardHost host, String node, String nodeId, ReplicaKey key) {
         Configuration inEffect = host.group().configuration();
         String member = MemberId.of(node, key.text());
-        if (!leads(host) || inEffect.contains(member)) {
+        if (!host.isLeader() || inEffect.contains(member)) {
             return;
         }
         if (!key.isIn(nodeId) || inEffect.version() >= key.version()) {
             // This leader asked the node to create a replica, but the node answered with the ID of an old replica that
             // it still holds. Do not add that ID to the group: it may belong to a removed member, and a removed ID must
             // never be reused. The node deletes the old replica once it receives the group's current configuration.
-            recordProblem(host.group().groupId(), "node " + node + " has not yet deleted its previous replica");
+            recordProblem(host.groupId(), "node " + node + " has not yet deleted its previous replica");
             return;
         }
         change(host, new MemberChange.AddLearner(member), () -> {});
     }
 
     private static boolean onLoop(ShardHost host, Runnable task) {
-        try {
-            host.loop().execute(() -> host.group().whenProgressIsCurrent(task));
-            return true;
-        } catch (RejectedExecutionException e) {
-            LOG.debug("a membership step was dropped because the event loop has stopped", e);
-            return false;
-        }
+        return Tasks.tryExecute(
+                host.loop(),
+                () -> host.group().whenProgressIsCurrent(task),
+                "a membership step was dropped because the event loop has stopped");
     }
 }

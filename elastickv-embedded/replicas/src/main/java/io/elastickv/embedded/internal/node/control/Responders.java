@@ -1,8 +1,10 @@
 package io.elastickv.embedded.internal.node.control;
 
+import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.transport.EncodedMessage;
 import io.elastickv.embedded.internal.transport.Responder;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Creates responders for the requests that a node sends to itself. */
@@ -15,15 +17,7 @@ final class Responders {
         return new Responder() {
             @Override
             public void reply(byte[]... parts) {
-                int length = 0;
-                for (byte[] part : parts) {
-                    length += part.length;
-                }
-                ByteBuffer bytes = ByteBuffer.allocate(length);
-                for (byte[] part : parts) {
-                    bytes.put(part);
-                }
-                future.complete(bytes.array());
+                future.complete(ByteWriter.encode(out -> out.putEach(List.of(parts), out::putRaw)));
             }
 
             @Override

@@ -116,7 +116,7 @@ public final class Survivors {
     public List<Replica> left() {
         List<Replica> left = new ArrayList<>();
         for (ShardHost host : hosts.values()) {
-            int group = host.group().groupId();
+            int group = host.groupId();
             ReplicaStatus status = host.group().status();
             Configuration known = members.of(group);
             left.add(new Replica(

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,22 +53,15 @@ public final class CatalogFile {
             if (!Files.exists(file)) {
                 return null;
             }
-            String cluster = "";
-            String state = "";
-            for (String line :
-                    CheckedText.read(file, KIND, VERSION, "no action is needed because the file is only a cache")) {
-                if (line.startsWith("cluster=")) {
-                    cluster = line.substring("cluster=".length());
-                } else if (line.startsWith("state=")) {
-                    state = line.substring("state=".length());
-                }
-            }
+            Map<String, String> fields = CheckedText.fields(
+                    CheckedText.read(file, KIND, VERSION, "no action is needed because the file is only a cache"));
+            String cluster = fields.getOrDefault("cluster", "");
             if (!cluster.equals(clusterId)) {
                 throw new IllegalStateException(
                         "the file belongs to cluster " + cluster + ", not to cluster " + clusterId);
             }
             return CatalogState.EMPTY.apply(
-                    CatalogDelta.decode(Base64.getDecoder().decode(state)));
+                    CatalogDelta.decode(Base64.getDecoder().decode(fields.getOrDefault("state", ""))));
         } catch (IOException | IllegalStateException | IllegalArgumentException e) {
             LOG.warn(
                     "ignoring file {}; the node will get the catalog from the other nodes instead: {}",

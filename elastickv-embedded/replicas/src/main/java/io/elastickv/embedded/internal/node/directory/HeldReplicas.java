@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.directory;
 
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
+import io.elastickv.embedded.internal.placement.catalog.Member;
 import io.elastickv.embedded.internal.placement.catalog.ReplicaKey;
 import io.elastickv.embedded.internal.placement.catalog.ShardPlacement;
 import java.util.List;
@@ -77,10 +78,8 @@ public record HeldReplicas(
      */
     public static HeldReplicas initial(ClusterLayout layout, String name, String nodeId) {
         SortedMap<Integer, ReplicaKey> held = new TreeMap<>();
-        boolean initial = layout.initialMembers().stream()
-                .anyMatch(
-                        member -> member.name().equals(name) && member.nodeId().equals(nodeId));
-        if (initial) {
+        Member initial = layout.initialMember(name);
+        if (initial != null && initial.nodeId().equals(nodeId)) {
             for (ShardPlacement placement : layout.groups()) {
                 if (placement.replicas().contains(name)) {
                     held.put(placement.id(), ReplicaKey.initial(nodeId));
@@ -145,13 +144,10 @@ public record HeldReplicas(
      * {@code version}.
      */
     public HeldReplicas without(int shard, long version) {
-        SortedMap<Integer, ReplicaKey> fewer = new TreeMap<>(held);
-        ReplicaKey key = fewer.remove(shard);
-        SortedMap<Integer, SplitOrigin> remainingOrigins = new TreeMap<>(splitOrigins);
-        remainingOrigins.remove(shard);
+        ReplicaKey key = key(shard);
         SortedMap<Integer, Long> more = new TreeMap<>(removed);
         more.merge(shard, Math.max(version, key == null ? 0 : key.version()), Math::max);
-        return new HeldReplicas(clusterId, nodeId, fewer, remainingOrigins, more);
+        return new HeldReplicas(clusterId, nodeId, held, splitOrigins, more).withoutUnused(shard);
     }
 
     /**
@@ -176,21 +172,9 @@ public record HeldReplicas(
         StringBuilder text = new StringBuilder(KIND).append(' ').append(format).append('\n');
         text.append("cluster=").append(clusterId).append('\n');
         text.append("node=").append(nodeId).append('\n');
-        held.forEach((shard, key) -> text.append("replica=")
-                .append(shard)
-                .append(' ')
-                .append(key.text())
-                .append('\n'));
-        splitOrigins.forEach((shard, origin) -> text.append("birth=")
-                .append(shard)
-                .append(' ')
-                .append(origin.text())
-                .append('\n'));
-        removed.forEach((shard, version) -> text.append("removed=")
-                .append(shard)
-                .append(' ')
-                .append(version)
-                .append('\n'));
+        held.forEach((shard, key) -> text.append("replica=" + shard + " " + key.text() + "\n"));
+        splitOrigins.forEach((shard, origin) -> text.append("birth=" + shard + " " + origin.text() + "\n"));
+        removed.forEach((shard, version) -> text.append("removed=" + shard + " " + version + "\n"));
         return CheckedText.seal(text.toString());
     }
 

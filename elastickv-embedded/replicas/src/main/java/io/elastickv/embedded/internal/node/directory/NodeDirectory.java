@@ -209,9 +209,7 @@ public final class NodeDirectory extends DataDirectory implements ReplicaRecords
         }
         if (layout.member(name).isEmpty()) {
             throw new IllegalStateException("dataDirectory = " + directory + ": its cluster has no member named " + name
-                    + (layout.initialMembers().stream()
-                                            .anyMatch(member -> member.name().equals(name))
-                                    || layout.roster() != null
+                    + (layout.initialMember(name) != null || layout.roster() != null
                             ? " because the node was drained or abandoned; to"
                                     + " join again, give the node an empty directory"
                             : ""));

@@ -113,11 +113,9 @@ public record SplitOrigin(int shard, int parent, long epoch, List<SlotRange> slo
     public static Configuration initial(ClusterLayout layout, ShardPlacement placement) {
         List<String> voters = new ArrayList<>();
         for (String node : placement.replicas()) {
-            for (Member member : layout.initialMembers()) {
-                if (member.name().equals(node)) {
-                    voters.add(MemberId.of(
-                            node, ReplicaKey.initial(member.nodeId()).text()));
-                }
+            Member member = layout.initialMember(node);
+            if (member != null) {
+                voters.add(MemberId.of(node, ReplicaKey.initial(member.nodeId()).text()));
             }
         }
         return Configuration.of(voters);

@@ -1,8 +1,8 @@
 package io.elastickv.embedded.internal.node.replica;
 
+import io.elastickv.embedded.internal.node.base.Tasks;
 import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.placement.plan.model.Descriptions;
-import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
-import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,7 +29,7 @@ final class ChildReplicas {
     private final RunningReplicas running;
     private final ShardFactory factory;
     private final SplitOffs splitOffs;
-    private final IntConsumer requireCheckpoint;
+    private final NodeCheckpoints checkpoints;
     private final Executor splitExecutor;
     private final BiConsumer<ShardHost, SplitOffs.Handed> again;
 
@@ -42,30 +41,26 @@ final class ChildReplicas {
     /**
      * Creates an instance.
      *
-     * @param hosts a live view of the open replicas, by shard
-     * @param requireCheckpoint requests a checkpoint of a shard, unless one is already requested or in progress
      * @param splitExecutor creates the child replicas, one at a time; must run no other work, because callers wait for
      *     the children
      * @param again reopens the failed replica of a split-off shard. The replica starts from the initial state that the
      *     parent shard has recreated by replaying the split
      */
     ChildReplicas(
-            String self,
+            NodeParts parts,
             ReplicaRegister register,
-            Map<Integer, ShardHost> hosts,
             RunningReplicas running,
             ShardFactory factory,
             SplitOffs splitOffs,
-            IntConsumer requireCheckpoint,
             Executor splitExecutor,
             BiConsumer<ShardHost, SplitOffs.Handed> again) {
-        this.self = self;
+        this.self = parts.config().name();
         this.register = register;
-        this.hosts = hosts;
+        this.hosts = running.hosts();
         this.running = running;
         this.factory = factory;
         this.splitOffs = splitOffs;
-        this.requireCheckpoint = requireCheckpoint;
+        this.checkpoints = parts.checkpoints();
         this.splitExecutor = splitExecutor;
         this.again = again;
     }
@@ -100,11 +95,7 @@ final class ChildReplicas {
             throw new RejectedExecutionException("shard " + parent + " has no replica on this node");
         }
         host.loop().execute(() -> {
-            try {
-                splitExecutor.execute(task);
-            } catch (RejectedExecutionException e) {
-                LOG.debug("the node is closing; the next start finds the split in the log", e);
-            }
+            Tasks.tryExecute(splitExecutor, task, "the node is closing; the next start finds the split in the log");
         });
     }
 
@@ -148,7 +139,7 @@ final class ChildReplicas {
             return;
         }
         ShardHost parent = hosts.get(handed.origin().parent());
-        boolean leads = parent != null && parent.group().status().role() == Role.LEADER;
+        boolean leads = parent != null && parent.isLeader();
         boolean preferred = handed.origin().preferredLeader().equals(self);
         running.start(host, group -> {
             if (handed.proposedHere() && preferred) {
@@ -214,7 +205,7 @@ final class ChildReplicas {
             if (host == null ? register.key(shard) == null : host.checkpoints().isSound()) {
                 splitOffs.safe(shard);
             } else if (host != null) {
-                requireCheckpoint.accept(shard);
+                checkpoints.require(shard);
             }
         }
     }

@@ -6,7 +6,6 @@ import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
-import io.elastickv.embedded.internal.raft.core.model.Role;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -95,9 +94,7 @@ public final class Evictor {
         }
         List<LocalShard> led = new ArrayList<>();
         for (LocalShard host : shards) {
-            if (host.stateMachine().mayHaveExpiries()
-                    && host.group().status().role() == Role.LEADER
-                    && !evicting.contains(host)) {
+            if (host.stateMachine().mayHaveExpiries() && host.isLeader() && !evicting.contains(host)) {
                 led.add(host);
             }
         }
@@ -123,7 +120,7 @@ public final class Evictor {
                 // shards.
                 LOG.debug(
                         "expired keys of {} could not be deleted; the next scan tries again",
-                        GroupName.of(host.group().groupId()),
+                        GroupName.of(host.groupId()),
                         e);
             }
         }

@@ -6,7 +6,6 @@ import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessage;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessageCodec;
-import io.elastickv.embedded.internal.raft.core.model.Role;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -72,7 +71,7 @@ public final class LocalGroups {
     public boolean areQuiescent() {
         boolean any = false;
         for (ShardHost host : hosts.values()) {
-            if (host.group().groupId() != Catalog.GROUP) {
+            if (host.groupId() != Catalog.GROUP) {
                 if (!host.group().isQuiescent()) {
                     return false;
                 }
@@ -109,20 +108,15 @@ public final class LocalGroups {
             boolean waiting = false;
             List<String> others = staying.get(); // Query again, because more nodes may have started to shut down.
             for (ShardHost host : hosts.values()) {
-                if (host.group().status().role() == Role.LEADER && host.canBeServedBy(others)) {
+                if (host.isLeader() && host.canBeServedBy(others)) {
                     waiting = true;
                     host.loop()
                             .executeUnlessEnded(() -> host.group().leadership().handOver(others::contains));
                 }
             }
-            try {
-                if (waiting || handing) {
-                    // Sleep once more after this node has given up its last leadership. The new leader's election may
-                    // still need this node's vote.
-                    environment.sleep(20);
-                }
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
+            // Sleep once more after this node has given up its last leadership. The new leader's election may
+            // still need this node's vote.
+            if ((waiting || handing) && !environment.pause(20)) {
                 return;
             }
             if (!waiting) {

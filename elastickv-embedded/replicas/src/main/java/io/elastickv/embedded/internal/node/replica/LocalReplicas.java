@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.directory.HeldReplicas;
 import io.elastickv.embedded.internal.node.directory.ReplicaRecords;
 import io.elastickv.embedded.internal.node.directory.SplitOrigin;
@@ -10,8 +11,8 @@ import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
-import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
+import io.elastickv.embedded.internal.shard.SplitHost;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +21,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -70,6 +70,7 @@ public final class LocalReplicas {
     private final String self;
     private final ReplicaRegister register;
     private final NodeLog log;
+    private final NodeThreads threads;
     private final Map<Integer, ShardHost> hosts;
     private final ShardMembers members;
     private final ShardFactory factory;
@@ -88,30 +89,27 @@ public final class LocalReplicas {
     /**
      * Creates an instance with no open replicas.
      *
-     * @param requireCheckpoint requests a checkpoint of a shard, unless one is already requested or in progress
      * @param nanos a monotonic clock
      */
     public LocalReplicas(
             RunningReplicas running,
             ReplicaRecords directory,
-            NodeLog log,
-            ShardFactory factory,
-            IntConsumer requireCheckpoint,
+            NodeParts parts,
             SplitOffs splitOffs,
             Workers workers,
             LongSupplier nanos) {
-        this.self = running.self();
+        this.self = parts.config().name();
+        this.threads = parts.threads();
+        this.log = parts.log();
         this.register = new ReplicaRegister(self, directory, log);
-        this.log = log;
         this.hosts = running.hosts();
         this.members = running.members();
-        this.factory = factory;
+        this.factory = new ShardFactory(parts, parts.config().environment().adapt(SplitHost.class, splitOffs));
         this.splitOffs = splitOffs;
-        this.removal = new ReplicaRemoval(self, log, factory, workers.freeing());
-        this.reopener = new ReplicaReopener(self, log, factory::deleteCheckpoints, workers.opening(), nanos);
+        this.removal = new ReplicaRemoval(self, log, parts.directory(), workers.freeing());
+        this.reopener = new ReplicaReopener(self, log, parts.directory(), workers.opening(), nanos);
         this.running = running;
-        this.children = new ChildReplicas(
-                self, register, hosts, running, factory, splitOffs, requireCheckpoint, workers.splits(), this::reopen);
+        this.children = new ChildReplicas(parts, register, running, factory, splitOffs, workers.splits(), this::reopen);
     }
 
     /**
@@ -312,7 +310,7 @@ public final class LocalReplicas {
     public synchronized void reopenFailed() {
         Set<Integer> neededParents = neededParents();
         for (ShardHost host : hosts.values()) {
-            int shard = host.group().groupId();
+            int shard = host.groupId();
             boolean goesOnAlone = alone.containsKey(shard);
             if ((host.group().status().failed() || goesOnAlone || neededParents.contains(shard))
                     && (ReplicaReopener.hasStateOfItsOwn(host) || (!goesOnAlone && ReplicaReopener.hasPeers(host)))
@@ -346,7 +344,7 @@ public final class LocalReplicas {
      * of the parent shard produced, and the new replica starts from that state.
      */
     private void replace(ShardHost failed, SplitOffs.@Nullable Handed handed) {
-        int shard = failed.group().groupId();
+        int shard = failed.groupId();
         Long version = ReplicaReopener.hasStateOfItsOwn(failed) ? alone.get(shard) : null;
         if (version != null) {
             String member;
@@ -407,7 +405,7 @@ public final class LocalReplicas {
                 // transfer its leadership. Second, a replica that has split must stay until the split-off shards no
                 // longer need the replica's log for recovery.
                 boolean needed = host != null
-                        && (host.group().status().role() == Role.LEADER
+                        && (host.isLeader()
                                 || !host.stateMachine().unsafeChildren().isEmpty());
                 if (!needed) {
                     remove(shard, committed.version());
@@ -469,7 +467,7 @@ public final class LocalReplicas {
         ReplicaStatus status = host.group().status();
         return status.committedConfiguration().members().isEmpty()
                 && status.leader() == null
-                && running.ageNanos(host.group().groupId()) >= FORGOTTEN_NANOS;
+                && running.ageNanos(host.groupId()) >= FORGOTTEN_NANOS;
     }
 
     /** See {@link ReplicaKey}. */

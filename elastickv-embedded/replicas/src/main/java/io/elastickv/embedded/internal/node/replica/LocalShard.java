@@ -45,6 +45,15 @@ public interface LocalShard {
         return group().loop();
     }
 
+    default int groupId() {
+        return group().groupId();
+    }
+
+    /** Returns whether this replica leads its group, according to its last published status. */
+    default boolean isLeader() {
+        return group().status().role() == Role.LEADER;
+    }
+
     /**
      * Returns the replica's load and size for a load report. May be called on any thread.
      *

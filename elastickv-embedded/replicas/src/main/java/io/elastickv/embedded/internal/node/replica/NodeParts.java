@@ -3,7 +3,6 @@ package io.elastickv.embedded.internal.node.replica;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
 import io.elastickv.embedded.internal.command.LossMarker;
-import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
@@ -28,9 +27,7 @@ import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
-import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.transport.NodeChannel;
-import java.nio.file.Path;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
@@ -50,8 +47,7 @@ public record NodeParts(
         GroupListener listener,
         NodeThreads threads,
         NodeCheckpoints checkpoints,
-        ServiceGate gate)
-        implements ReplicaParts {
+        ServiceGate gate) {
 
     /**
      * A new replica may always catch up by replaying at least this many log entries. Writing a new checkpoint for the
@@ -72,36 +68,20 @@ public record NodeParts(
             GroupSnapshots snapshots,
             GroupListener listener) {}
 
-    @Override
-    public NodeFiles files() {
-        return directory.files();
-    }
-
-    @Override
-    public Path checkpoints(int group) {
-        return directory.checkpoints(group);
-    }
-
-    @Override
-    public boolean acceptMemoryLoss() {
-        return config.storage().acceptMemoryLoss();
-    }
-
-    @Override
-    public ShardStateMachine machine(SplitOrigin origin) {
+    /** Creates a state machine in the state at the beginning of the shard's log. */
+    ShardStateMachine machine(SplitOrigin origin) {
         return config.environment()
                 .adapt(
                         ShardStateMachine.class,
                         stores.newMachine(origin.shard(), origin.epoch(), SlotRanges.of(origin.slots())));
     }
 
-    @Override
-    public ShardCheckpoints checkpoints(int group, ShardStateMachine machine, CheckpointDirectory kept) {
-        return checkpoints.of(group, machine, kept);
-    }
-
-    @Override
-    public ShardHost assemble(
+    /**
+     * Assembles a replica from its recovered state.
+     *
+     * @param replicasHere the number of replicas that share the node's memory
+     */
+    ShardHost assemble(
             ShardFactory.Request request,
             int replicasHere,
             ShardStateMachine machine,
@@ -136,14 +116,9 @@ public record NodeParts(
         if (config.consensus().leaseReads()) {
             group.useLeases(config.environment()::nanoTime);
         }
-        ShardHost host = new ShardHost(
-                request,
-                frames,
-                group,
-                machine,
-                own,
-                new ShardEndpoint(group, machine, threads.readers(), id == Catalog.GROUP ? new ServiceGate() : gate));
-        return config.environment().adapt(ShardHost.class, host);
+        ShardEndpoint endpoint =
+                new ShardEndpoint(group, machine, threads.readers(), id == Catalog.GROUP ? new ServiceGate() : gate);
+        return config.environment().adapt(ShardHost.class, new ShardHost(request, frames, group, own, endpoint));
     }
 
     /**
@@ -202,8 +177,8 @@ public record NodeParts(
                 defaults.maxSmallAppendBytes());
     }
 
-    @Override
-    public void inParallel(int tasks, Consumer<Executor> work) {
+    /** Runs {@code work} with an executor that runs up to {@code tasks} tasks concurrently. */
+    void inParallel(int tasks, Consumer<Executor> work) {
         ExecutorService pool = config.environment().newPool("elastickv-" + config.name() + "-recovery", tasks);
         try {
             work.accept(pool);

@@ -1,9 +1,10 @@
 package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.node.base.Tasks;
+import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.raft.core.model.HardState;
 import io.elastickv.embedded.internal.raft.log.GroupLog;
-import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -13,7 +14,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
@@ -29,10 +29,11 @@ final class ReplicaRemoval {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRemoval.class);
     private static final long LOG_WAIT_SECONDS = 30;
+    private static final String CLOSING = "the node is closing; the next start deletes the remaining files";
 
     private final String self;
     private final NodeLog log;
-    private final ShardFactory factory;
+    private final NodeDirectory directory;
     private final Executor freeing;
     private final Set<Integer> beingRemoved = ConcurrentHashMap.newKeySet();
     /** The shards in {@link #beingRemoved} whose checkpoints could not be deleted. */
@@ -42,10 +43,10 @@ final class ReplicaRemoval {
      * Creates an instance. {@code freeing} runs the tasks that release a removed replica's memory and delete its
      * checkpoints. These tasks may block until other threads have finished reading the replica's data.
      */
-    ReplicaRemoval(String self, NodeLog log, ShardFactory factory, Executor freeing) {
+    ReplicaRemoval(String self, NodeLog log, NodeDirectory directory, Executor freeing) {
         this.self = self;
         this.log = log;
-        this.factory = factory;
+        this.directory = directory;
         this.freeing = freeing;
     }
 
@@ -96,21 +97,9 @@ final class ReplicaRemoval {
      * writes that this thread has already submitted.
      */
     private CompletableFuture<Boolean> end(int shard) {
-        CompletableFuture<Boolean> end = new CompletableFuture<>();
-        LogBatch batch = new LogBatch(new LogBatch.Completion() {
-            @Override
-            public void durable() {
-                end.complete(true);
-            }
-
-            @Override
-            public void failed(Throwable cause) {
-                end.completeExceptionally(cause);
-            }
-        });
-        batch.addRemoved(shard);
-        log.submit(batch);
-        return end;
+        LogWrite removal = new LogWrite();
+        log.submit(removal.batch.addRemoved(shard));
+        return removal.done;
     }
 
     /** Records that the removal of a replica has started. */
@@ -147,22 +136,20 @@ final class ReplicaRemoval {
     }
 
     private void free(int shard, Runnable close, boolean deleting) {
-        try {
-            freeing.execute(() -> {
-                close.run();
-                if (deleting) {
-                    deleteCheckpoints(shard);
-                }
-            });
-        } catch (RejectedExecutionException e) {
-            LOG.debug("the node is closing; the next start deletes the remaining files", e);
+        Runnable task = () -> {
+            close.run();
+            if (deleting) {
+                deleteCheckpoints(shard);
+            }
+        };
+        if (!Tasks.tryExecute(freeing, task, CLOSING)) {
             close.run();
         }
     }
 
     private void deleteCheckpoints(int shard) {
         try {
-            factory.deleteCheckpoints(shard);
+            ShardFactory.deleteCheckpoints(directory, shard);
             beingRemoved.remove(shard);
         } catch (RuntimeException e) {
             LOG.warn(
@@ -178,11 +165,7 @@ final class ReplicaRemoval {
     void retry() {
         for (int shard : List.copyOf(left)) {
             left.remove(shard);
-            try {
-                freeing.execute(() -> deleteCheckpoints(shard));
-            } catch (RejectedExecutionException e) {
-                LOG.debug("the node is closing; the next start deletes the remaining files", e);
-            }
+            Tasks.tryExecute(freeing, () -> deleteCheckpoints(shard), CLOSING);
         }
     }
 }

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.GroupName;
+import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.raft.core.model.HistoryReplacedException;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
@@ -9,7 +10,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +36,7 @@ final class ReplicaReopener {
 
     private final String self;
     private final NodeLog log;
-    private final IntConsumer deleteCheckpoints;
+    private final NodeDirectory directory;
     private final Executor blocking;
     private final LongSupplier nanos;
     private final Map<Integer, Attempts> attempts = new ConcurrentHashMap<>();
@@ -44,14 +44,13 @@ final class ReplicaReopener {
     /**
      * Creates an instance.
      *
-     * @param deleteCheckpoints deletes the checkpoints of a shard
      * @param blocking runs the tasks that read states from disk
      * @param nanos a monotonic clock
      */
-    ReplicaReopener(String self, NodeLog log, IntConsumer deleteCheckpoints, Executor blocking, LongSupplier nanos) {
+    ReplicaReopener(String self, NodeLog log, NodeDirectory directory, Executor blocking, LongSupplier nanos) {
         this.self = self;
         this.log = log;
-        this.deleteCheckpoints = deleteCheckpoints;
+        this.directory = directory;
         this.blocking = blocking;
         this.nanos = nanos;
     }
@@ -128,13 +127,13 @@ final class ReplicaReopener {
             stop.run();
             openBehindTheLog(failed, opening);
         } catch (RuntimeException | Error e) {
-            end(failed.group().groupId());
+            end(failed.groupId());
             throw e;
         }
     }
 
     private void openBehindTheLog(ShardHost failed, Opening opening) {
-        int shard = failed.group().groupId();
+        int shard = failed.groupId();
         LogBatch batch = new LogBatch(new LogBatch.Completion() {
             @Override
             public void durable() {
@@ -158,7 +157,7 @@ final class ReplicaReopener {
     }
 
     private void openNow(ShardHost failed, Opening opening) {
-        int shard = failed.group().groupId();
+        int shard = failed.groupId();
         try {
             failed.close();
             HistoryReplacedException replaced = failed.group().replaced();
@@ -201,7 +200,7 @@ final class ReplicaReopener {
                 GroupName.of(shard),
                 replaced.getMessage());
         ShardRecovery.forget(shard, log, replaced.upToTerm());
-        deleteCheckpoints.accept(shard);
+        ShardFactory.deleteCheckpoints(directory, shard);
     }
 
     private void end(int shard) {

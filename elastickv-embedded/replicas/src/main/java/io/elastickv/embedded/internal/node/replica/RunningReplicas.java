@@ -69,10 +69,6 @@ public final class RunningReplicas {
         this.nanos = nanos;
     }
 
-    String self() {
-        return self;
-    }
-
     Map<Integer, ShardHost> hosts() {
         return hosts;
     }
@@ -83,7 +79,7 @@ public final class RunningReplicas {
 
     /** Records that a replica was recovered at startup and will be started. */
     void recovered(ShardHost host) {
-        recovered.add(host.group().groupId());
+        recovered.add(host.groupId());
     }
 
     /** Returns whether the replica of {@code shard} was recovered at startup but has not been started yet. */
@@ -97,7 +93,7 @@ public final class RunningReplicas {
      * @param first runs on the group's event loop immediately after the group has started
      */
     void start(ShardHost host, Consumer<ReplicaGroup> first) {
-        int shard = host.group().groupId();
+        int shard = host.groupId();
         hosts.put(shard, host);
         startedNanos.put(shard, nanos.getAsLong());
         recovered.remove(shard);
@@ -161,13 +157,13 @@ public final class RunningReplicas {
      * @param task runs on the replica's event loop, and must run its argument to stop the replica
      */
     void end(ShardHost host, Consumer<Runnable> task) {
-        unregister(host.group().groupId());
+        unregister(host.groupId());
         host.loop().executeUnlessEnded(() -> task.accept(() -> stop(host)));
     }
 
     /** Stops the replica. Must be called on its event loop. */
     private void stop(ShardHost host) {
-        int shard = host.group().groupId();
+        int shard = host.groupId();
         serving.remove(shard);
         router.localGone(shard);
         gone.accept(shard);

@@ -9,7 +9,6 @@ import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
-import io.elastickv.embedded.internal.raft.core.model.Role;
 import io.elastickv.embedded.internal.shard.PartialCopy;
 import io.elastickv.embedded.internal.shard.session.SessionLimits;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
@@ -72,7 +71,7 @@ public final class SessionKeeper {
             return;
         }
         for (LocalShard host : shards) {
-            if (host.group().status().role() == Role.LEADER) {
+            if (host.isLeader()) {
                 host.loop().executeUnlessEnded(() -> look(host));
             }
         }
@@ -91,7 +90,7 @@ public final class SessionKeeper {
 
     private static void propose(LocalShard host, Command command) {
         byte[] envelope = CommandCodec.encode(Envelope.of(command));
-        host.endpoint().write(envelope, new Logged(host.group().groupId(), command));
+        host.endpoint().write(envelope, new Logged(host.groupId(), command));
     }
 
     /** Only logs the outcome. The next check repeats a proposal that has failed. */

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
+import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.directory.SplitOrigin;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Snapshot;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
@@ -41,14 +42,16 @@ public final class ShardFactory {
 
     private final String self;
     private final NodeLog log;
-    private final ReplicaParts parts;
+    private final NodeParts parts;
+    private final NodeDirectory directory;
     private final SplitHost splitHost;
     private final LongAdder checkpointBytes = new LongAdder();
     private final LongAdder replayedEntries = new LongAdder();
 
-    public ShardFactory(String self, NodeLog log, ReplicaParts parts, SplitHost splitHost) {
-        this.self = self;
-        this.log = log;
+    ShardFactory(NodeParts parts, SplitHost splitHost) {
+        this.self = parts.config().name();
+        this.log = parts.log();
+        this.directory = parts.directory();
         this.parts = parts;
         this.splitHost = splitHost;
     }
@@ -99,15 +102,16 @@ public final class ShardFactory {
      *
      * @throws UncheckedIOException if the deletion fails; the next startup tries again
      */
-    void deleteCheckpoints(int group) {
+    static void deleteCheckpoints(NodeDirectory directory, int group) {
         try {
-            if (!parts.files().exists(parts.checkpoints(group))) {
+            if (!directory.files().exists(directory.checkpoints(group))) {
                 return; // Opening the directory would create it.
             }
-            CheckpointDirectory.open(parts.files(), parts.checkpoints(group), group)
+            CheckpointDirectory.open(directory.files(), directory.checkpoints(group), group)
                     .delete();
         } catch (IOException e) {
-            throw new UncheckedIOException("the checkpoints in " + parts.checkpoints(group) + " cannot be deleted", e);
+            throw new UncheckedIOException(
+                    "the checkpoints in " + directory.checkpoints(group) + " cannot be deleted", e);
         }
     }
 
@@ -118,7 +122,7 @@ public final class ShardFactory {
      * @throws IllegalStateException if the replica's state is lost or cannot be read
      */
     ShardHost create(Request request, int replicasHere) {
-        return create(request, replicasHere, parts.acceptMemoryLoss());
+        return create(request, replicasHere, parts.config().storage().acceptMemoryLoss());
     }
 
     /**
@@ -154,24 +158,25 @@ public final class ShardFactory {
                 // This replica belongs to a shard B that was just split off from a shard A. Before B writes anything,
                 // record in the node's log that A's split entry is committed. After a restart, A replays only the
                 // entries that are known to be committed. Without the record, the node could find B's writes but not
-                // replay the split that gives B its initial data.
-                log.submit(committed(handed));
+                // replay the split that gives B its initial data. No wait is needed, because the log keeps the order.
+                log.submit(new LogBatch(LogBatch.UNAWAITED)
+                        .addCommit(handed.parent().shardId(), machine.appliedIndex()));
             }
             CheckpointDirectory kept =
                     handed != null && handed.live() && log.group(group).isUnwritten()
-                            ? CheckpointDirectory.createLazily(parts.files(), parts.checkpoints(group), group)
+                            ? CheckpointDirectory.createLazily(directory.files(), directory.checkpoints(group), group)
                             : null;
             ShardRecovery.Recovered recovered;
             if (kept != null) {
                 recovered = ShardRecovery.freshChild(group, request.initial(), log, machine);
             } else {
-                kept = CheckpointDirectory.open(parts.files(), parts.checkpoints(group), group);
+                kept = CheckpointDirectory.open(directory.files(), directory.checkpoints(group), group);
                 recovered = ShardRecovery.recover(
                         group, request.memberId(), request.initial(), log, kept, machine, acceptsLoss);
             }
             checkpointBytes.add(recovered.checkpointBytes());
             replayedEntries.add(recovered.replayedEntries());
-            ShardCheckpoints own = parts.checkpoints(group, machine, kept);
+            ShardCheckpoints own = parts.checkpoints().of(group, machine, kept);
             if (recovered.checkpointBytes() > 0) {
                 own.markSound();
                 recovered.start().snapshots().stream()
@@ -184,27 +189,12 @@ public final class ShardFactory {
             return host;
         } catch (IOException e) {
             throw new IllegalStateException(
-                    "the checkpoints in " + parts.checkpoints(group) + " cannot be read: " + e.getMessage(), e);
+                    "the checkpoints in " + directory.checkpoints(group) + " cannot be read: " + e.getMessage(), e);
         } finally {
             if (!made) {
                 machine.close();
             }
         }
-    }
-
-    private static LogBatch committed(SplitOffs.Handed handed) {
-        LogBatch batch = new LogBatch(new LogBatch.Completion() {
-            @Override
-            public void durable() {
-                // Nothing to do: the log writes later batches only after this batch.
-            }
-
-            @Override
-            public void failed(Throwable cause) {
-                LOG.debug("the commit of a split was not written because the log has failed", cause);
-            }
-        });
-        return batch.addCommit(handed.parent().shardId(), handed.child().appliedIndex());
     }
 
     /**
@@ -214,11 +204,11 @@ public final class ShardFactory {
      */
     boolean hasCheckpoint(int group) {
         try {
-            return !CheckpointDirectory.open(parts.files(), parts.checkpoints(group), group)
+            return !CheckpointDirectory.open(directory.files(), directory.checkpoints(group), group)
                     .manifests()
                     .isEmpty();
         } catch (IOException e) {
-            throw new UncheckedIOException("the checkpoints in " + parts.checkpoints(group) + " cannot be read", e);
+            throw new UncheckedIOException("the checkpoints in " + directory.checkpoints(group) + " cannot be read", e);
         }
     }
 }

@@ -10,6 +10,7 @@ import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.core.model.Role;
+import io.elastickv.embedded.internal.routing.Claim;
 import io.elastickv.embedded.internal.routing.ShardEndpoint;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.transport.diagnostics.GroupDiagnosis;
@@ -42,14 +43,13 @@ public final class ShardHost implements LocalShard {
             ShardFactory.Request made,
             GroupFrames frames,
             ReplicaGroup group,
-            ShardStateMachine stateMachine,
             ShardCheckpoints checkpoints,
             ShardEndpoint endpoint) {
         this.origin = made.origin();
         this.member = made.memberId();
         this.frames = frames;
         this.group = group;
-        this.stateMachine = stateMachine;
+        this.stateMachine = endpoint.stateMachine();
         this.checkpoints = checkpoints;
         this.endpoint = endpoint;
         this.preferredLeader = origin.preferredLeader();
@@ -111,10 +111,10 @@ public final class ShardHost implements LocalShard {
      *
      * @param known the shard's members, or null if they are unknown
      */
-    public SplitListener.Owner owner(@Nullable Configuration known) {
+    public Claim owner(@Nullable Configuration known) {
         ShardStateMachine.Ownership now = stateMachine.ownership();
         Configuration by = known == null ? origin.members() : known;
-        return new SplitListener.Owner(origin.shard(), now.epoch(), now.slots().ranges(), ShardMembers.nodes(by));
+        return new Claim(origin.shard(), now.epoch(), now.slots().ranges(), ShardMembers.nodes(by));
     }
 
     @Override

@@ -26,7 +26,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -155,7 +154,7 @@ public final class ShardRecovery {
      * marks the replica's log as possibly incomplete for all terms up to {@code upToTerm}.
      */
     static void forget(int group, NodeLog log, long upToTerm) {
-        Waiting all = new Waiting();
+        LogWrite all = new LogWrite();
         // Removing the group also removes the group's term and vote. Write the term and vote again in the same atomic
         // batch, so that a crash cannot lose them.
         all.batch.addRemoved(group).add(group, log.group(group).hardState()).addMemoryLost(group, upToTerm);
@@ -178,7 +177,7 @@ public final class ShardRecovery {
     static void continueAlone(int group, NodeLog log, Configuration alone) {
         GroupLog present = log.group(group);
         long term = present.hardState().term() + 1;
-        Waiting entry = new Waiting();
+        LogWrite entry = new LogWrite();
         entry.batch
                 .add(group, new HardState(term, alone.voters().get(0)))
                 .add(group, new LogEntry(present.lastIndex() + 1, term, EntryKind.CONFIGURATION, alone.encode()))
@@ -205,7 +204,7 @@ public final class ShardRecovery {
             applied = splitIndex;
             appliedTerm = SplitHost.FIRST_TERM;
         }
-        Waiting missing = new Waiting();
+        LogWrite missing = new LogWrite();
         if (applied > 0 && (applied > log.lastIndex() || termAt(applied) != appliedTerm)) {
             // The state machine has applied an entry that is not in the log. This happens if the state came from a
             // snapshot or a split, and the process ended before the log was updated. Reset the log so that it continues
@@ -419,23 +418,7 @@ public final class ShardRecovery {
 
     // ---- writing to the log
 
-    private static final class Waiting implements LogBatch.Completion {
-
-        private final CompletableFuture<Boolean> done = new CompletableFuture<>();
-        private final LogBatch batch = new LogBatch(this);
-
-        @Override
-        public void durable() {
-            done.complete(true);
-        }
-
-        @Override
-        public void failed(Throwable cause) {
-            done.completeExceptionally(cause);
-        }
-    }
-
-    private static void submit(int group, NodeLog log, Waiting waiting) {
+    private static void submit(int group, NodeLog log, LogWrite waiting) {
         log.submit(waiting.batch);
         while (log.isStepped() && !waiting.done.isDone() && log.step()) {
             // In a simulation, the log has no writer thread. Call step() until the batch is written.

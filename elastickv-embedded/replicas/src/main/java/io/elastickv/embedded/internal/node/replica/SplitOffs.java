@@ -2,12 +2,14 @@ package io.elastickv.embedded.internal.node.replica;
 
 import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.node.directory.SplitOrigin;
+import io.elastickv.embedded.internal.routing.Claim;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SplitHost;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -80,14 +82,18 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
     private volatile @Nullable Later live;
     private volatile IntConsumer taker = shard -> {};
     private volatile Proposer proposer = (parent, index) -> false;
-    private volatile SplitListener listener = SplitListener.NONE;
+    private final Consumer<List<Claim>> listener;
     private volatile boolean closed;
 
     /**
-     * Sets the listener for future splits. The listener is not notified of splits that are replayed during recovery.
+     * Creates an instance without pending splits.
+     *
+     * @param listener receives the new owners when a local replica gains or gives up slots, so that the router need not
+     *     wait until the previous owner rejects a request. Called on the shard's event loop while the change is being
+     *     applied, except during recovery. Must not block or throw.
      */
-    public void onSplit(SplitListener requestedOrigin) {
-        listener = requestedOrigin;
+    public SplitOffs(Consumer<List<Claim>> listener) {
+        this.listener = listener;
     }
 
     /**
@@ -114,10 +120,9 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
             return;
         }
         ShardStateMachine.Ownership left = parent.ownership();
-        listener.onShardCreated(
-                new SplitListener.Owner(origin.shard(), origin.epoch(), origin.slots(), origin.nodes()),
-                new SplitListener.Owner(
-                        parent.shardId(), left.epoch(), left.slots().ranges(), origin.nodes()));
+        listener.accept(List.of(
+                new Claim(origin.shard(), origin.epoch(), origin.slots(), origin.nodes()),
+                new Claim(parent.shardId(), left.epoch(), left.slots().ranges(), origin.nodes())));
         try {
             later.run(parent.shardId(), () -> taker.accept(origin.shard()));
         } catch (RejectedExecutionException e) {
@@ -131,8 +136,8 @@ public final class SplitOffs implements SplitHost, AutoCloseable {
         if (live != null && !now.slots().isEmpty()) {
             // Only the shard's slots have changed, not its replicas. The listener therefore does not need the list of
             // replicas, which is unknown here, so pass an empty list.
-            listener.onOwnerChanged(new SplitListener.Owner(
-                    shard.shardId(), now.epoch(), now.slots().ranges(), List.of()));
+            listener.accept(
+                    List.of(new Claim(shard.shardId(), now.epoch(), now.slots().ranges(), List.of())));
         }
     }
 

@@ -1,11 +1,11 @@
 package io.elastickv.embedded.internal.node.replica;
 
+import io.elastickv.embedded.internal.node.base.Tasks;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.engine.NativeHeap;
 import java.util.Collection;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.DoubleSupplier;
@@ -98,10 +98,7 @@ public final class StorageUpkeep {
     }
 
     private void execute(Runnable task) {
-        try {
-            executor.execute(task);
-        } catch (RejectedExecutionException e) {
-            LOG.debug("storage upkeep ends because the node is closing", e);
+        if (!Tasks.tryExecute(executor, task, "storage upkeep ends because the node is closing")) {
             running.set(false);
         }
     }

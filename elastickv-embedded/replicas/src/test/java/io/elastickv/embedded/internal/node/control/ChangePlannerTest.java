@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.node.control.ChangePlanner.Answer;
 import io.elastickv.embedded.internal.node.control.ChangePlanner.Change;
 import io.elastickv.embedded.internal.node.control.ChangePlanner.LeaderView;
@@ -86,12 +87,12 @@ class ChangePlannerTest {
     void aLearnerOnADisposableNodeIsPromotedOnlyOnRequest() {
         Configuration configuration = formed().withLearner("n4@d.1");
         standby.add("n4");
-        assertThat(((Answer) ChangePlanner.add(sight(configuration), "n4")).done())
-                .isFalse();
+        assertThat(((Answer) ChangePlanner.add(sight(configuration), "n4")).state())
+                .isEqualTo(State.LATER);
 
         caughtUp.add("n4@d.1");
-        assertThat(((Answer) ChangePlanner.add(sight(configuration), "n4")).done())
-                .isTrue();
+        assertThat(((Answer) ChangePlanner.add(sight(configuration), "n4")).state())
+                .isEqualTo(State.DONE);
         assertThat(repair(configuration)).isEqualTo(new Rest());
         assertThat(ChangePlanner.needsRepair(configuration, directories, standby))
                 .isFalse();
@@ -170,16 +171,16 @@ class ChangePlannerTest {
         Configuration learning = formed().withLearner("n4@d.1");
         assertThat(ChangePlanner.add(sight(learning), "n4"))
                 .isEqualTo(new Answer(
-                        false, false, "the replica on node n4 is catching up and has the log up to entry 17"));
+                        State.LATER, "the replica on node n4 is catching up and has the log up to entry 17"));
         assertThat(ChangePlanner.add(sight(learning.promoted("n4@d.1")), "n4"))
-                .isEqualTo(new Answer(true, false, "there is a replica on node n4"));
+                .isEqualTo(new Answer(State.DONE, "there is a replica on node n4"));
         assertThat(ChangePlanner.add(sight(formed()), "n9"))
-                .isEqualTo(new Answer(false, true, "there is no node n9 that stores data"));
+                .isEqualTo(new Answer(State.REFUSED, "there is no node n9 that stores data"));
         reachable.remove("n4");
         assertThat(ChangePlanner.add(sight(formed()), "n4"))
-                .isEqualTo(new Answer(false, false, "node n4 cannot be reached"));
+                .isEqualTo(new Answer(State.LATER, "node n4 cannot be reached"));
         assertThat(ChangePlanner.add(sight(formed()), "n1"))
-                .isEqualTo(new Answer(true, false, "there is a replica on node n1"));
+                .isEqualTo(new Answer(State.DONE, "there is a replica on node n1"));
         lose("n1", "aa");
         assertThat(ChangePlanner.add(sight(formed()), "n1"))
                 .as("one of which the data is lost is none")
@@ -190,11 +191,11 @@ class ChangePlannerTest {
     void aReplicaIsRemoved() {
         assertThat(ChangePlanner.remove(sight(formed()), "n3", 0)).isEqualTo(new Change(new Remove("n3@c")));
         assertThat(ChangePlanner.remove(sight(formed()), "n4", 0))
-                .isEqualTo(new Answer(true, false, "there is no replica on node n4"));
+                .isEqualTo(new Answer(State.DONE, "there is no replica on node n4"));
         assertThat(ChangePlanner.remove(sight(formed().withLearner("n4@d.1")), "n4", 0))
                 .isEqualTo(new Change(new Remove("n4@d.1")));
         assertThat(ChangePlanner.remove(sight(Configuration.of(List.of("n1@a")).withLearner("n4@d.1")), "n1", 0))
-                .isEqualTo(new Answer(false, true, "the replica on node n1 is the last one"));
+                .isEqualTo(new Answer(State.REFUSED, "the replica on node n1 is the last one"));
         lose("n3", "cc");
         Configuration both = formed().withLearner("n3@cc.1");
         assertThat(ChangePlanner.remove(sight(both), "n3", 0))
@@ -209,8 +210,8 @@ class ChangePlannerTest {
         String needed = "the replica on node n3 is still needed, because only 2 of 3 replicas would remain";
         Configuration growing = formed().withLearner("n4@d.1");
         assertThat(ChangePlanner.remove(sight(formed()), "n3", 2)).isEqualTo(new Change(new Remove("n3@c")));
-        assertThat(ChangePlanner.remove(sight(formed()), "n3", 3)).isEqualTo(new Answer(false, true, needed));
-        assertThat(ChangePlanner.remove(sight(growing), "n3", 3)).isEqualTo(new Answer(false, false, needed));
+        assertThat(ChangePlanner.remove(sight(formed()), "n3", 3)).isEqualTo(new Answer(State.REFUSED, needed));
+        assertThat(ChangePlanner.remove(sight(growing), "n3", 3)).isEqualTo(new Answer(State.LATER, needed));
         assertThat(ChangePlanner.remove(sight(growing), "n4", 5)).isEqualTo(new Change(new Remove("n4@d.1")));
     }
 
@@ -219,7 +220,7 @@ class ChangePlannerTest {
         silent.add("n3@c");
         assertThat(ChangePlanner.remove(sight(formed()), "n2", 0))
                 .isEqualTo(new Answer(
-                        false, false, "without node n2, only 1 of 2 replicas could vote now, which is not a majority"));
+                        State.LATER, "without node n2, only 1 of 2 replicas could vote now, which is not a majority"));
         assertThat(ChangePlanner.remove(sight(formed()), "n3", 0)).isEqualTo(new Change(new Remove("n3@c")));
     }
 
@@ -228,7 +229,7 @@ class ChangePlannerTest {
         unconfirmed.add("n3@c");
         assertThat(ChangePlanner.remove(sight(formed()), "n2", 0))
                 .isEqualTo(new Answer(
-                        false, false, "without node n2, only 1 of 2 replicas could vote now, which is not a majority"));
+                        State.LATER, "without node n2, only 1 of 2 replicas could vote now, which is not a majority"));
         assertThat(ChangePlanner.remove(sight(formed()), "n3", 0)).isEqualTo(new Change(new Remove("n3@c")));
     }
 
@@ -237,7 +238,7 @@ class ChangePlannerTest {
         forgetful.add("n3@c");
         assertThat(ChangePlanner.remove(sight(formed()), "n2", 0))
                 .isEqualTo(new Answer(
-                        false, false, "without node n2, only 1 of 2 replicas could vote now, which is not a majority"));
+                        State.LATER, "without node n2, only 1 of 2 replicas could vote now, which is not a majority"));
         assertThat(ChangePlanner.remove(sight(formed()), "n3", 0)).isEqualTo(new Change(new Remove("n3@c")));
     }
 

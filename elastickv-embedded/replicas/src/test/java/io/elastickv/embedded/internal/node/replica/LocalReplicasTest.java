@@ -104,7 +104,7 @@ final class LocalReplicasTest {
                         .build(),
                 new NoOpListener());
         loop = new EventLoop("loop", log, config.wallMillis(), new NoNetwork());
-        splitOffs = new SplitOffs();
+        splitOffs = new SplitOffs(claims -> {});
         checkpoints = new NodeCheckpoints(config, log, channel, threads, hosts);
         replicas = new LocalReplicas(
                 new RunningReplicas(
@@ -117,23 +117,17 @@ final class LocalReplicasTest {
                         List::of,
                         () -> nanos),
                 new Disk(),
-                log,
-                new ShardFactory(
-                        SELF,
+                new NodeParts(
+                        config,
+                        NodeStores.open(config, directory.path(), feature -> true),
+                        directory,
                         log,
-                        new NodeParts(
-                                config,
-                                NodeStores.open(config, directory.path(), feature -> true),
-                                directory,
-                                log,
-                                channel,
-                                group -> loop,
-                                new NoOpListener(),
-                                threads,
-                                checkpoints,
-                                new ServiceGate()),
-                        splitOffs),
-                checkpoints::require,
+                        channel,
+                        group -> loop,
+                        new NoOpListener(),
+                        threads,
+                        checkpoints,
+                        new ServiceGate()),
                 splitOffs,
                 new LocalReplicas.Workers(Runnable::run, Runnable::run, Runnable::run),
                 () -> nanos);

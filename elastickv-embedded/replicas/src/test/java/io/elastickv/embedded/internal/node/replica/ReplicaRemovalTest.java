@@ -2,19 +2,13 @@ package io.elastickv.embedded.internal.node.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elastickv.embedded.internal.files.NodeFiles;
-import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
-import io.elastickv.embedded.internal.node.directory.SplitOrigin;
+import io.elastickv.embedded.internal.common.Environment;
+import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
-import io.elastickv.embedded.internal.shard.ShardStateMachine;
-import io.elastickv.embedded.internal.shard.SplitHost;
-import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,11 +19,11 @@ class ReplicaRemovalTest {
 
     @Test
     void aFailedDeletionIsRetried() throws IOException {
-        Path inTheWay = Files.createFile(directory.resolve("3"));
-        try (NodeLog log =
-                NodeLog.open(NodeLogOptions.of(directory.resolve("wal"), "n1").withStepping())) {
-            ReplicaRemoval removal = new ReplicaRemoval(
-                    "n1", log, new ShardFactory("n1", log, new Parts(), SplitHost.NONE), Runnable::run);
+        try (NodeDirectory files = NodeDirectory.open(Environment.SYSTEM, directory, "n1");
+                NodeLog log = NodeLog.open(NodeLogOptions.of(files.wal(), "n1").withStepping())) {
+            Files.createDirectories(files.checkpoints(3).getParent());
+            Path inTheWay = Files.createFile(files.checkpoints(3));
+            ReplicaRemoval removal = new ReplicaRemoval("n1", log, files, Runnable::run);
             removal.begin(3);
             removal.delete(3, () -> {});
             while (log.step()) {
@@ -41,49 +35,6 @@ class ReplicaRemovalTest {
             Files.delete(inTheWay);
             removal.retry();
             assertThat(removal.isInProgress(3)).isFalse();
-        }
-    }
-
-    private final class Parts implements ReplicaParts {
-
-        @Override
-        public NodeFiles files() {
-            return NodeFiles.system();
-        }
-
-        @Override
-        public Path checkpoints(int group) {
-            return directory.resolve(Integer.toString(group));
-        }
-
-        @Override
-        public boolean acceptMemoryLoss() {
-            return false;
-        }
-
-        @Override
-        public ShardStateMachine machine(SplitOrigin origin) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public ShardCheckpoints checkpoints(int group, ShardStateMachine machine, CheckpointDirectory kept) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public ShardHost assemble(
-                ShardFactory.Request request,
-                int replicasHere,
-                ShardStateMachine machine,
-                ShardCheckpoints checkpoints,
-                ShardRecovery.Recovered recovered) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public void inParallel(int tasks, Consumer<Executor> work) {
-            work.accept(Runnable::run);
         }
     }
 }
