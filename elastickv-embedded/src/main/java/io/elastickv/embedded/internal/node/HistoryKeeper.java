@@ -107,6 +107,7 @@ final class HistoryKeeper {
     }
 
     private void poll() {
+        context.threads().assertOnControlThread();
         List<List<Watched>> nodes = watchedShardsOfEachNode();
         if (nodes.isEmpty()) {
             memory.setDroppableBytes(0);

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -231,8 +232,8 @@ final class SplitCrashIT {
         splitShard();
         long splitAt = node().hosts().get(0).group().status().appliedIndex();
         node().storage().checkpoints().require(0);
-        node().storage().checkpoints().poll();
-        node().storage().checkpoints().poll();
+        pollCheckpoints();
+        pollCheckpoints();
         assertThat(node().hosts().get(0).group().status().checkpoints())
                 .allMatch(checkpoint -> checkpoint.index() < splitAt);
         cluster.stop(0);
@@ -249,5 +250,10 @@ final class SplitCrashIT {
                 Files.delete(file);
             }
         }
+    }
+
+    private void pollCheckpoints() {
+        CompletableFuture.runAsync(node().storage().checkpoints()::poll, node().threads::control)
+                .join();
     }
 }

@@ -81,6 +81,7 @@ public final class CatalogFollower implements CatalogMirror.Listener {
 
     @Override
     public void changed(CatalogState before, CatalogState after) {
+        threads.assertOnControlThread();
         router.learn(claims(after, membership.members()));
         prefer(after);
         relieve(after);

@@ -246,6 +246,7 @@ public final class NodePlacement implements AutoCloseable {
 
     /** Once a current catalog lists this node as active, any later drain is an operator's. */
     private void confirmMembership() {
+        context.threads().assertOnControlThread();
         CatalogState known = catalog.state();
         CatalogNode own = known.nodes().get(self);
         ShardRoute route = context.router().route(Catalog.GROUP);

@@ -11,6 +11,7 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +33,11 @@ public final class NodeThreads implements AutoCloseable {
     private final ExecutorService upkeep;
     private final PeriodicTasks periodic;
     private final EssentialTasks essential = new EssentialTasks();
+
+    /** The thread that is running a control task, or null between tasks. The executor may replace its thread. */
+    private volatile @Nullable Thread controlThread;
+
+    private volatile boolean started;
 
     /** Creates the pools. {@code idle} returns whether all shards of the node are quiescent. */
     public NodeThreads(Environment environment, String node, BooleanSupplier idle) {
@@ -117,7 +123,7 @@ public final class NodeThreads implements AutoCloseable {
 
     /** Runs {@code task} on the control thread as soon as possible. Drops the task if the node is closed. */
     public void control(Runnable task) {
-        Tasks.tryExecute(control, guarded(task), "the node is closing, a task is dropped");
+        Tasks.tryExecute(control, controlTask(task), "the node is closing, a task is dropped");
     }
 
     /**
@@ -125,7 +131,7 @@ public final class NodeThreads implements AutoCloseable {
      */
     public void after(long nanos, Runnable task) {
         try {
-            ScheduledFuture<?> unused = control.schedule(guarded(task), nanos, TimeUnit.NANOSECONDS);
+            ScheduledFuture<?> unused = control.schedule(controlTask(task), nanos, TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
             LOG.debug("the node is closing, a task is dropped", e);
         }
@@ -171,9 +177,10 @@ public final class NodeThreads implements AutoCloseable {
 
     /** Starts running the periodic tasks. Must be called only once. */
     public void startPeriodicTasks() {
+        started = true;
         long millis = PeriodicTasks.BEAT_MILLIS;
         ScheduledFuture<?> unused =
-                control.scheduleWithFixedDelay(guarded(periodic::beat), millis, millis, TimeUnit.MILLISECONDS);
+                control.scheduleWithFixedDelay(controlTask(periodic::beat), millis, millis, TimeUnit.MILLISECONDS);
     }
 
     /** Runs {@code task} as soon as possible, and then every {@code millis} milliseconds until it returns false. */
@@ -186,6 +193,26 @@ public final class NodeThreads implements AutoCloseable {
                 if (more) {
                     after(TimeUnit.MILLISECONDS.toNanos(millis), () -> soonAndWhile(millis, task));
                 }
+            }
+        });
+    }
+
+    /**
+     * Checks, if assertions are enabled, that the caller runs on the control thread. Any thread passes while the node
+     * is being assembled, which ends with {@link #startPeriodicTasks}.
+     */
+    public void assertOnControlThread() {
+        assert !started || Thread.currentThread().equals(controlThread)
+                : Thread.currentThread().getName() + " uses the state of the node's control thread";
+    }
+
+    private Runnable controlTask(Runnable task) {
+        return guarded(() -> {
+            controlThread = Thread.currentThread();
+            try {
+                task.run();
+            } finally {
+                controlThread = null;
             }
         });
     }

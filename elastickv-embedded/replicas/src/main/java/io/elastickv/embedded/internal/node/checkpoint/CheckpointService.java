@@ -98,6 +98,7 @@ public final class CheckpointService {
      * called regularly on the control thread.
      */
     public void poll() {
+        threads.assertOnControlThread();
         checkpointer.poll();
         server.expireLeases();
     }

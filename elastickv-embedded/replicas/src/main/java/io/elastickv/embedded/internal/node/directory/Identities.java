@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * take turns acting as the same member. A node that learns of a replacement directory therefore stores that fact
  * durably before telling other nodes.
  *
- * <p>Methods that change the mapping block on a disk write and are called on the node's control thread. Thread-safe.
+ * <p>Methods that change the mapping block on a disk write. Thread-safe.
  */
 public final class Identities {
 

@@ -43,8 +43,8 @@ import org.slf4j.LoggerFactory;
  * listed replica without data. That replica would restart as the same Raft member, but would have forgotten its votes
  * and the entries that it had acknowledged.
  *
- * <p>Methods that change the set of replicas block on disk I/O. They are called on the node's control thread, or before
- * that thread starts.
+ * <p>Methods that change the set of replicas block on disk I/O. After the recovery at startup, they must be called on
+ * the node's control thread.
  */
 public final class LocalReplicas {
 
@@ -220,6 +220,7 @@ public final class LocalReplicas {
      * second.
      */
     public synchronized void checkChildren() {
+        threads.assertOnControlThread();
         children.checkChildren();
     }
 
@@ -251,6 +252,7 @@ public final class LocalReplicas {
      * @throws IllegalArgumentException if the replica cannot be created at present; the message gives the reason
      */
     public synchronized ReplicaKey create(int shard, ReplicaKey key, @Nullable SplitOrigin requestedOrigin) {
+        threads.assertOnControlThread();
         SplitOrigin origin = register.isOpen() ? register.origin(shard, requestedOrigin) : null;
         if (origin == null) {
             throw new IllegalArgumentException("there is no shard " + shard);
@@ -308,6 +310,7 @@ public final class LocalReplicas {
      * the only member of its group. Must be called a few times a second.
      */
     public synchronized void reopenFailed() {
+        threads.assertOnControlThread();
         Set<Integer> neededParents = neededParents();
         for (ShardHost host : hosts.values()) {
             int shard = host.groupId();
@@ -378,6 +381,7 @@ public final class LocalReplicas {
 
     /** Removes the replicas that are no longer members of their groups. Must be called a few times a second. */
     public synchronized void removeFormerMembers() {
+        threads.assertOnControlThread();
         if (!register.isOpen()) {
             return;
         }
@@ -422,6 +426,7 @@ public final class LocalReplicas {
      *     node
      */
     public synchronized @Nullable String removeShard(int shard) {
+        threads.assertOnControlThread();
         if (!register.isOpen()) {
             return "its replicas are not open yet";
         }

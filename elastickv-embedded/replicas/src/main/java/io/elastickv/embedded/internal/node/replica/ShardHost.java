@@ -129,7 +129,7 @@ public final class ShardHost implements LocalShard {
     /**
      * Returns whether {@code revision} of the cluster's metadata (the catalog) is newer than every revision passed to
      * this method before. If so, the caller should apply the settings of that revision to this replica. Must be called
-     * on the control thread.
+     * on the control thread, or before the replica has started.
      */
     public boolean follows(long revision) {
         boolean later = revision > followedRevision;

@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.node.base;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -99,5 +100,17 @@ class NodeThreadsTest {
         });
         after.await();
         assertThat(runs).hasValue(3);
+    }
+
+    @Test
+    void onlyControlTasksPassTheThreadCheckOnceTheNodeHasStarted() {
+        threads.assertOnControlThread();
+        threads.startPeriodicTasks();
+
+        Runnable check = threads::assertOnControlThread;
+        CompletableFuture.runAsync(check, threads::control).join();
+        CompletableFuture.runAsync(check, task -> threads.after(1, task)).join();
+        CompletableFuture.runAsync(check, task -> threads.every(1, task)).join();
+        assertThatThrownBy(check::run).isInstanceOf(AssertionError.class).hasMessageContaining("control thread");
     }
 }
