@@ -127,7 +127,7 @@ final class RocksCapture extends StoreCapture {
                 }
                 expiry = Rows.decodeInfo(cursor.value()).expiresAtMillis();
             }
-            sink.putEntry(key, 0, key.length, entry.value(), 0, entry.value().length, entry.version(), expiry);
+            sink.putEntry(key, entry.value(), entry.version(), expiry);
         }
     }
 

@@ -8,7 +8,6 @@ import io.elastickv.embedded.internal.storage.StoreLoader;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointInput;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointManifest;
-import io.elastickv.embedded.internal.storage.checkpoint.EntrySink;
 import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import io.elastickv.rocksdb.internal.db.DiskFormat;
 import io.elastickv.rocksdb.internal.db.Image;
@@ -33,14 +32,12 @@ public final class RocksLoader implements StoreLoader {
         readFormat(in);
         SlotSpan slots = readSlots(in);
         byte[] from = Rows.startOf(slots.first());
-        EntrySink sink = (key, keyOffset, keyLength, value, valueOffset, valueLength, version, expiry) ->
-                target.add(key, value, version, expiry);
         try {
             Image.read(in, attachment)
                     .scan(
                             from,
                             Rows.startOf(slots.last() + 1),
-                            cursor -> RocksCapture.readEntries(cursor, from, Long.MAX_VALUE, sink));
+                            cursor -> RocksCapture.readEntries(cursor, from, Long.MAX_VALUE, target::add));
         } catch (CorruptStoreException e) {
             throw in.damaged(String.valueOf(e.getMessage()));
         }

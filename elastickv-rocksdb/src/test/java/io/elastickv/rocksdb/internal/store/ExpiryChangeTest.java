@@ -73,8 +73,7 @@ class ExpiryChangeTest {
         try (StoreCapture capture = store.beginCapture(new CaptureBound(0, 0))) {
             CheckpointSource.Part part = capture.parts().get(0);
             for (boolean more = true; more; ) {
-                more = part.stepEntries(
-                        (key, keyAt, keyLength, value, at, length, version, expiry) -> captured.add(expiry));
+                more = part.stepEntries((key, value, version, expiry) -> captured.add(expiry));
             }
         }
         assertThat(captured).isEqualTo(LongStream.range(0, KEYS).boxed().toList());

@@ -45,8 +45,7 @@ class ExportSnapshotTest {
         for (CheckpointSource.Part part : export.parts()) {
             boolean more = true;
             while (more) {
-                more = part.stepEntries(
-                        (key, keyAt, keyLength, value, at, length, version, expiry) -> values.add(value));
+                more = part.stepEntries((key, value, version, expiry) -> values.add(value));
             }
         }
         assertThat(values)

@@ -6,7 +6,6 @@ import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.storage.Timed;
 import io.elastickv.embedded.internal.storage.engine.ByteKey;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -43,20 +42,16 @@ final class BlockSource {
     boolean step(Sink sink) throws IOException {
         EntryBlock.Builder block = Objects.requireNonNullElseGet(builder, EntryBlock.Builder::new);
         long logTimeMillis = state.logTimeMillis();
-        boolean more = state.step(
-                (keyIn, keyOffset, keyLength, valueIn, valueOffset, valueLength, version, expiresAtMillis) -> {
-                    boolean gone = Timed.isExpired(expiresAtMillis, logTimeMillis)
-                            && !contains(keptWhenExpired, keyIn, keyOffset, keyLength);
-                    if (gone
-                            || !isWanted(keyIn, keyOffset, keyLength)
-                            || contains(ephemeralKeys, keyIn, keyOffset, keyLength)) {
-                        return;
-                    }
-                    block.add(keyIn, keyOffset, keyLength, valueIn, valueOffset, valueLength, expiresAtMillis);
-                    if (block.isFull()) {
-                        sink.add(block.build());
-                    }
-                });
+        boolean more = state.step((key, value, version, expiresAtMillis) -> {
+            boolean gone = Timed.isExpired(expiresAtMillis, logTimeMillis) && !contains(keptWhenExpired, key);
+            if (gone || !isWanted(key) || contains(ephemeralKeys, key)) {
+                return;
+            }
+            block.add(key, value, expiresAtMillis);
+            if (block.isFull()) {
+                sink.add(block.build());
+            }
+        });
         builder = more ? block : null;
         if (!more && !block.isEmpty()) {
             sink.add(block.build());
@@ -70,14 +65,14 @@ final class BlockSource {
         builder = null;
     }
 
-    private static boolean contains(Set<ByteKey> keys, byte[] keyIn, int offset, int length) {
-        return !keys.isEmpty() && keys.contains(new ByteKey(Arrays.copyOfRange(keyIn, offset, offset + length)));
+    private static boolean contains(Set<ByteKey> keys, byte[] key) {
+        return !keys.isEmpty() && keys.contains(new ByteKey(key));
     }
 
-    private boolean isWanted(byte[] keyIn, int offset, int length) {
+    private boolean isWanted(byte[] key) {
         for (byte[] start : wanted) {
-            if (length >= start.length && Arrays.equals(keyIn, offset, offset + start.length, start, 0, start.length)) {
-                return !ReservedKeys.isOfWatch(keyIn, offset, length);
+            if (ReservedKeys.startsWith(key, start)) {
+                return !ReservedKeys.isOfWatch(key, 0, key.length);
             }
         }
         return false;

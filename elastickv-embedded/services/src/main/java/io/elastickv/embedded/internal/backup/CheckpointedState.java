@@ -8,7 +8,6 @@ import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointSource;
 import io.elastickv.embedded.internal.storage.checkpoint.EntrySink;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -75,12 +74,9 @@ public final class CheckpointedState implements CapturedState {
      * still store the entries of those slots. The backup gets these entries from the new owner instead.
      */
     private EntrySink onlyOwned(EntrySink sink) {
-        return (keyIn, keyOffset, keyLength, valueIn, valueOffset, valueLength, version, expiresAtMillis) -> {
-            byte[] key = keyOffset == 0 && keyLength == keyIn.length
-                    ? keyIn
-                    : Arrays.copyOfRange(keyIn, keyOffset, keyOffset + keyLength);
+        return (key, value, version, expiresAtMillis) -> {
             if (owned.contains(KeySlot.of(key))) {
-                sink.putEntry(keyIn, keyOffset, keyLength, valueIn, valueOffset, valueLength, version, expiresAtMillis);
+                sink.putEntry(key, value, version, expiresAtMillis);
             }
         };
     }

@@ -76,10 +76,8 @@ public record MapExcerpt(List<SlotRange> slots, long logTimeMillis, List<MergeCh
     @Override
     public boolean step(EntrySink sink) throws IOException {
         for (MergeChunk.Entry entry : entries) {
-            byte[] key = entry.key();
             StoredValue stored = entry.value();
-            byte[] value = stored.value();
-            sink.putEntry(key, 0, key.length, value, 0, value.length, stored.version(), stored.expiresAtMillis());
+            sink.putEntry(entry.key(), stored.value(), stored.version(), stored.expiresAtMillis());
         }
         return false;
     }

@@ -34,9 +34,8 @@ class CheckpointedStateTest {
         try (CheckpointedState state = new CheckpointedState(machine.beginExport(), false)) {
             boolean more = true;
             while (more) {
-                more = state.step((key, offset, length, value, valueOffset, valueLength, version, expires) ->
-                        assertThat(keys.add(new String(key, offset, length, US_ASCII)))
-                                .isTrue());
+                more = state.step((key, value, version, expires) ->
+                        assertThat(keys.add(new String(key, US_ASCII))).isTrue());
             }
         }
         return keys;

@@ -100,8 +100,7 @@ class ExportServerTest {
             for (int i = 0; i < 100; i++, next++) {
                 byte[] key = ("key" + next).getBytes(UTF_8);
                 byte[] value = new byte[1000];
-                sink.putEntry(
-                        key, 0, key.length, value, 0, value.length, 7, next % 4 == 0 ? 1000 : next % 4 == 1 ? 1001 : 0);
+                sink.putEntry(key, value, 7, next % 4 == 0 ? 1000 : next % 4 == 1 ? 1001 : 0);
             }
             return next < 2000;
         }

@@ -224,10 +224,9 @@ public abstract class ShardStoreContract {
             snapshotsCompared++;
             return;
         }
-        boolean more = part.stepEntries((key, keyAt, keyLength, value, valueAt, valueLength, version, expiry) -> {
-            StoredValue stored =
-                    new StoredValue(Arrays.copyOfRange(value, valueAt, valueAt + valueLength), version, expiry);
-            SlotKey copied = SlotKey.of(Arrays.copyOfRange(key, keyAt, keyAt + keyLength));
+        boolean more = part.stepEntries((key, value, version, expiry) -> {
+            StoredValue stored = new StoredValue(value.clone(), version, expiry);
+            SlotKey copied = SlotKey.of(key.clone());
             assertThat(reading.actual().put(copied, Contents.of(stored))).isNull();
         });
         if (!more) {

@@ -129,30 +129,18 @@ public record EntryBlock(int entries, int crc, ByteBuffer payload) {
         private int entries;
 
         /** Adds an entry. */
-        void add(byte[] key, byte[] value, long expiresAtMillis) {
-            add(key, 0, key.length, value, 0, value.length, expiresAtMillis);
-        }
-
-        /** Adds an entry whose key and value are ranges of larger arrays. */
-        public void add(
-                byte[] keyIn,
-                int keyOffset,
-                int keyLength,
-                byte[] valueIn,
-                int valueOffset,
-                int valueLength,
-                long expiresAtMillis) {
-            int size = BackupFormat.ENTRY_HEADER_BYTES + keyLength + valueLength;
+        public void add(byte[] key, byte[] value, long expiresAtMillis) {
+            int size = BackupFormat.ENTRY_HEADER_BYTES + key.length + value.length;
             if (size > payload.remaining()) {
                 ByteBuffer larger = ByteBuffer.allocate(payload.position() + size);
                 larger.put(payload.flip());
                 payload = larger;
             }
-            payload.putInt(keyLength)
-                    .putInt(valueLength)
+            payload.putInt(key.length)
+                    .putInt(value.length)
                     .putLong(expiresAtMillis)
-                    .put(keyIn, keyOffset, keyLength)
-                    .put(valueIn, valueOffset, valueLength);
+                    .put(key)
+                    .put(value);
             entries++;
         }
 

@@ -57,14 +57,6 @@ public final class CheckpointOutput implements EntrySink {
         return header.array();
     }
 
-    /** Writes the lowest 8 bits of {@code value}. */
-    public void putByte(int value) throws IOException {
-        if (at == block.length) {
-            endBlock();
-        }
-        block[at++] = (byte) value;
-    }
-
     /** Writes {@code value} as an unsigned LEB128 varint. */
     public void putVarint(long value) throws IOException {
         if (block.length - at >= Varints.MAX_BYTES) {
@@ -93,24 +85,15 @@ public final class CheckpointOutput implements EntrySink {
     }
 
     @Override
-    public void putEntry(
-            byte[] keyIn,
-            int keyOffset,
-            int keyLength,
-            byte[] valueIn,
-            int valueOffset,
-            int valueLength,
-            long version,
-            long expiresAtMillis)
-            throws IOException {
-        putVarint(keyLength);
-        putVarint(valueLength);
+    public void putEntry(byte[] key, byte[] value, long version, long expiresAtMillis) throws IOException {
+        putVarint(key.length);
+        putVarint(value.length);
         putVarint(version);
         putVarint(expiresAtMillis);
-        putBytes(keyIn, keyOffset, keyLength);
-        putBytes(valueIn, valueOffset, valueLength);
-        keyBytes += keyLength;
-        valueBytes += Math.min(valueLength, CheckpointFormat.SIZED_VALUE_BYTES);
+        putBytes(key, 0, key.length);
+        putBytes(value, 0, value.length);
+        keyBytes += key.length;
+        valueBytes += Math.min(value.length, CheckpointFormat.SIZED_VALUE_BYTES);
     }
 
     /**

@@ -9,21 +9,12 @@ import java.io.IOException;
 public interface EntrySink {
 
     /**
-     * Receives one entry, whose key and value are ranges of the given arrays.
+     * Receives one entry.
      *
      * @param version the entry's version: the Raft log index of the last change to the value, plus the shard's version
      *     offset at that time. A shard raises its offset so that versions keep growing, for example when it takes over
      *     keys in a merge.
      * @param expiresAtMillis the expiry time in milliseconds since 1970, or 0 if the entry never expires
      */
-    void putEntry(
-            byte[] keyIn,
-            int keyOffset,
-            int keyLength,
-            byte[] valueIn,
-            int valueOffset,
-            int valueLength,
-            long version,
-            long expiresAtMillis)
-            throws IOException;
+    void putEntry(byte[] key, byte[] value, long version, long expiresAtMillis) throws IOException;
 }

@@ -92,8 +92,7 @@ final class BucketCapture extends AbstractPart {
         for (MergeChunk.Entry entry : entries) {
             byte[] key = entry.key();
             StoredValue stored = entry.value();
-            byte[] value = stored.value();
-            sink.putEntry(key, 0, key.length, value, 0, value.length, stored.version(), stored.expiresAtMillis());
+            sink.putEntry(key, stored.value(), stored.version(), stored.expiresAtMillis());
         }
         return next < unread.length();
     }

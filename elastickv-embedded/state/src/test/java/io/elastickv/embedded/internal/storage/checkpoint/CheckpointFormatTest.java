@@ -53,7 +53,7 @@ class CheckpointFormatTest {
             throws IOException {
         byte[] k = key.getBytes(US_ASCII);
         byte[] v = value.getBytes(US_ASCII);
-        out.putEntry(k, 0, k.length, v, 0, v.length, version, expires);
+        out.putEntry(k, v, version, expires);
     }
 
     private static byte[] hex(String... parts) {
@@ -244,7 +244,7 @@ class CheckpointFormatTest {
                 out.putVarint(pieces.get(i).length);
                 out.putBytes(pieces.get(i), 0, pieces.get(i).length);
                 out.putVarint(numbers.get(i));
-                out.putByte(i);
+                out.putBytes(new byte[] {(byte) i}, 0, 1);
             }
         });
         try (NodeFile opened = files.openForReading(FILE)) {
@@ -264,7 +264,7 @@ class CheckpointFormatTest {
     void rejectsLengthThatExceedsRemainingFileSize() throws IOException {
         CheckpointFile file = write(CheckpointFile.Kind.SESSIONS, 0, out -> {
             out.putVarint(1_000_000);
-            out.putByte(0);
+            out.putBytes(new byte[1], 0, 1);
         });
         try (NodeFile opened = files.openForReading(FILE)) {
             CheckpointInput in = new CheckpointInput(opened, FILE.toString(), 7, file);

@@ -55,7 +55,7 @@ class MemoryStoreTest {
             removeRange(store, "{p}old2");
             long[] entries = {0};
             for (CheckpointSource.Part part : capture.parts()) {
-                while (part.stepEntries((key, at, length, value, from, size, version, expiry) -> entries[0]++)) {
+                while (part.stepEntries((key, value, version, expiry) -> entries[0]++)) {
                     store.maintain();
                 }
             }
