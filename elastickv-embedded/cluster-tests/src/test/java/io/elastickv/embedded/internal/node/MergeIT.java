@@ -16,7 +16,7 @@ import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.node.control.OwnershipProtocol.Absorb;
 import io.elastickv.embedded.internal.node.control.OwnershipProtocol.Give;
-import io.elastickv.embedded.internal.node.control.OwnershipProtocol.Owned;
+import io.elastickv.embedded.internal.placement.driver.Ownership;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +51,7 @@ final class MergeIT {
 
     private static void give(
             LocalCluster cluster, int right, int left, long epoch, int last, Supplier<String> leaderOfLeft) {
-        Owned before = owned(cluster, right);
+        Ownership before = owned(cluster, right);
         int first = before.slots().get(0).first();
         until("slots are given", () -> {
             EmbeddedNode leader = leader(cluster, right);
@@ -61,7 +61,7 @@ final class MergeIT {
     }
 
     private static void absorb(LocalCluster cluster, int right, int left) {
-        Owned gave = owned(cluster, right);
+        Ownership gave = owned(cluster, right);
         until("slots are taken in", () -> {
             EmbeddedNode from = leader(cluster, right);
             Absorb request = new Absorb(
@@ -116,7 +116,7 @@ final class MergeIT {
                 drop(cluster, 1, epoch);
                 load.awaitProgress(100);
             }
-            Owned taking = owned(cluster, 0);
+            Ownership taking = owned(cluster, 0);
             assertThat(taking.epoch()).isEqualTo(epoch);
             assertThat(taking.slots()).containsExactly(new SlotRange(0, 16383));
             assertThat(taking.given()).isNull();

@@ -9,8 +9,9 @@ import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
-import io.elastickv.embedded.internal.node.control.OwnershipProtocol.Owned;
+import io.elastickv.embedded.internal.node.control.OwnershipProtocol.Split;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.placement.driver.Ownership;
 import io.elastickv.embedded.internal.raft.core.model.Role;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -56,7 +57,7 @@ public final class SplitCluster {
     }
 
     /** Reads the slots of a shard from its current leader, and repeats the request until a leader answers. */
-    static Owned owned(LocalCluster cluster, int shard) {
+    static Ownership owned(LocalCluster cluster, int shard) {
         return Awaitility.await("what shard " + shard + " owns")
                 .atMost(PATIENCE)
                 .pollInterval(Duration.ofMillis(5))
@@ -75,8 +76,8 @@ public final class SplitCluster {
                 .pollInterval(Duration.ofMillis(5))
                 .until(() -> {
                     EmbeddedNode leader = leader(cluster, shard);
-                    Answer changed = leader.control()
-                            .split(leader.name(), shard, epoch, epoch + 1, firstSlot, child, epoch + 1, deadline());
+                    Split request = new Split(shard, epoch, epoch + 1, firstSlot, child, epoch + 1);
+                    Answer changed = leader.control().split(leader.name(), request, deadline());
                     assertThat(changed == null ? State.LATER : changed.state())
                             .as("%s", changed)
                             .isNotEqualTo(State.REFUSED);

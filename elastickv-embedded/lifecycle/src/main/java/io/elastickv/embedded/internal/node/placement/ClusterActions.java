@@ -11,7 +11,6 @@ import io.elastickv.embedded.internal.placement.driver.Actions;
 import io.elastickv.embedded.internal.placement.driver.Ownership;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
-import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -137,30 +136,14 @@ public final class ClusterActions implements Actions {
 
     @Override
     public Answer split(int parent, long expectedEpoch, long epoch, int firstSlot, int child, long childEpoch) {
-        return askLeader(
-                parent,
-                leader ->
-                        control.split(leader, parent, expectedEpoch, epoch, firstSlot, child, childEpoch, deadline()));
+        var request = new OwnershipProtocol.Split(parent, expectedEpoch, epoch, firstSlot, child, childEpoch);
+        return askLeader(parent, leader -> control.split(leader, request, deadline()));
     }
 
     @Override
     public @Nullable Ownership ownership(int shard) {
         String leader = leader(shard);
-        OwnershipProtocol.Owned owned = leader == null ? null : control.ownership(leader, shard, deadline());
-        if (owned == null) {
-            return null;
-        }
-        GivenSlots given = owned.given();
-        return new Ownership(
-                owned.epoch(),
-                owned.slots(),
-                given == null
-                        ? null
-                        : new Ownership.Given(
-                                given.epoch(),
-                                new SlotRange(
-                                        given.slots().first(), given.slots().last()),
-                                given.to()));
+        return leader == null ? null : control.ownership(leader, shard, deadline());
     }
 
     @Override
@@ -182,15 +165,11 @@ public final class ClusterActions implements Actions {
     public Answer absorb(int shard, int from, long epoch, SlotRange piece) {
         String leader = leader(from);
         String targetLeader = leader(shard);
-        return leader == null || targetLeader == null
-                ? NO_LEADER
-                : answer(
-                        leader,
-                        control.absorb(
-                                leader,
-                                new OwnershipProtocol.Absorb(
-                                        from, shard, epoch, piece.first(), piece.last(), targetLeader),
-                                deadline()));
+        if (leader == null || targetLeader == null) {
+            return NO_LEADER;
+        }
+        var request = new OwnershipProtocol.Absorb(from, shard, epoch, piece.first(), piece.last(), targetLeader);
+        return answer(leader, control.absorb(leader, request, deadline()));
     }
 
     @Override

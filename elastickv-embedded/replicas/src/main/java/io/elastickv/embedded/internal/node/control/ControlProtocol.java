@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
+import io.elastickv.embedded.internal.placement.driver.Ownership;
 import io.elastickv.embedded.internal.placement.load.MemoryReport;
 import io.elastickv.embedded.internal.placement.plan.model.DataSize;
 import io.elastickv.embedded.internal.raft.MemberId;
@@ -112,34 +113,20 @@ public final class ControlProtocol extends ControlClient {
      * Requests that {@code leader} split a shard. The new shard starts with the members that the parent has at that
      * time. The request is idempotent.
      *
-     * @param expectedEpoch the parent's ownership epoch before the split
-     * @param epoch the parent's ownership epoch after the split
-     * @param firstSlot the first slot of the new shard, which also receives all higher slots of the parent
      * @return the response, or null if the leader does not respond
      */
-    public @Nullable Answer split(
-            String leader,
-            int shard,
-            long expectedEpoch,
-            long epoch,
-            int firstSlot,
-            int child,
-            long childEpoch,
-            long deadlineNanos) {
-        byte[] request =
-                new OwnershipProtocol.Split(shard, expectedEpoch, epoch, firstSlot, child, childEpoch).encode();
-        byte[] answer = ask(leader, RpcMethods.SPLIT, request, deadlineNanos);
-        return changed(answer);
+    public @Nullable Answer split(String leader, OwnershipProtocol.Split request, long deadlineNanos) {
+        return changed(ask(leader, RpcMethods.SPLIT, request.encode(), deadlineNanos));
     }
 
     /**
      * Reads a shard's slot ownership from {@code leader} linearizably. Returns null if that node is not the leader or
      * does not respond.
      */
-    public OwnershipProtocol.@Nullable Owned ownership(String leader, int shard, long deadlineNanos) {
+    public @Nullable Ownership ownership(String leader, int shard, long deadlineNanos) {
         byte[] request = ByteWriter.encode(out -> out.putInt(shard));
         byte[] answer = ask(leader, RpcMethods.OWNERSHIP, request, deadlineNanos);
-        return answer == null || answer.length == 0 ? null : OwnershipProtocol.Owned.decode(answer);
+        return answer == null || answer.length == 0 ? null : OwnershipProtocol.ownership(answer);
     }
 
     /**
@@ -258,7 +245,9 @@ public final class ControlProtocol extends ControlClient {
     }
 
     private void onOwnership(String from, ByteBuffer payload, Responder responder) {
-        owners.ownership(payload.getInt(), answer -> responder.reply(answer == null ? NOTHING : answer.encode()));
+        owners.ownership(
+                payload.getInt(),
+                answer -> responder.reply(answer == null ? NOTHING : OwnershipProtocol.encode(answer)));
     }
 
     private void onTransfer(String from, ByteBuffer payload, Responder responder) {

@@ -5,7 +5,6 @@ import io.elastickv.embedded.internal.command.OwnershipCommand;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Answer.State;
 import io.elastickv.embedded.internal.node.base.Tasks;
-import io.elastickv.embedded.internal.node.control.OwnershipProtocol.Owned;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.raft.contract.ReadCallback;
@@ -48,14 +47,8 @@ final class OwnershipChanges {
      *
      * @param answer receives the ownership, or null if this node cannot confirm that it leads the shard
      */
-    void ownership(int shard, Consumer<@Nullable Owned> answer) {
-        onLeader(
-                shard,
-                host -> {
-                    Ownership now = host.stateMachine().ownership();
-                    answer.accept(new Owned(now.epoch(), now.slots().ranges(), now.given()));
-                },
-                () -> answer.accept(null));
+    void ownership(int shard, Consumer<@Nullable Ownership> answer) {
+        onLeader(shard, host -> answer.accept(host.stateMachine().ownership()), () -> answer.accept(null));
     }
 
     /**

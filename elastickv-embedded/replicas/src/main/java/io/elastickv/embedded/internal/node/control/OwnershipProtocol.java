@@ -6,11 +6,11 @@ import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.MalformedMessageException;
+import io.elastickv.embedded.internal.placement.driver.Ownership;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
-import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import java.nio.ByteBuffer;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Defines the wire format of the requests that read or change the slots that a shard owns. A request is sent to the
@@ -45,8 +45,12 @@ public final class OwnershipProtocol {
     /**
      * A request to split a shard. The child starts with the members that the parent has at that time. See
      * {@link io.elastickv.embedded.internal.command.OwnershipCommand.SplitShard}.
+     *
+     * @param expectedEpoch the parent's ownership epoch before the split
+     * @param epoch the parent's ownership epoch after the split
+     * @param firstSlot the first slot of the new shard, which also receives all higher slots of the parent
      */
-    record Split(int shard, long expectedEpoch, long epoch, int firstSlot, int child, long childEpoch) {
+    public record Split(int shard, long expectedEpoch, long epoch, int firstSlot, int child, long childEpoch) {
 
         byte[] encode() {
             return ByteWriter.encode(out -> out.putInt(shard)
@@ -135,46 +139,38 @@ public final class OwnershipProtocol {
         }
     }
 
-    /**
-     * The slots that a shard owns.
-     *
-     * @param epoch the version number of the shard's slot ownership
-     * @param slots the slot ranges, in ascending order
-     * @param given the slots that the shard has given away but not yet deleted, or null if there are none
-     */
-    public record Owned(
-            long epoch, List<SlotRange> slots, @Nullable GivenSlots given) {
+    /** Encodes the response to an {@code ownership} request. */
+    static byte[] encode(ShardStateMachine.Ownership owned) {
+        List<SlotRange> slots = owned.slots().ranges();
+        GivenSlots given = owned.given();
+        return ByteWriter.encode(out -> {
+            out.putLong(owned.epoch());
+            out.putShort(slots.size());
+            for (SlotRange range : slots) {
+                out.putShort(range.first());
+                out.putShort(range.last());
+            }
+            out.putBoolean(given != null);
+            if (given != null) {
+                out.putLong(given.epoch());
+                out.putShort(given.slots().first());
+                out.putShort(given.slots().last());
+                out.putInt(given.to());
+            }
+        });
+    }
 
-        byte[] encode() {
-            return ByteWriter.encode(out -> {
-                out.putLong(epoch);
-                out.putShort(slots.size());
-                for (SlotRange range : slots) {
-                    out.putShort(range.first());
-                    out.putShort(range.last());
-                }
-                out.putBoolean(given != null);
-                if (given != null) {
-                    out.putLong(given.epoch());
-                    out.putShort(given.slots().first());
-                    out.putShort(given.slots().last());
-                    out.putInt(given.to());
-                }
-            });
-        }
-
-        /** Decodes a response, or throws {@link IllegalArgumentException} if the bytes are malformed. */
-        static Owned decode(byte[] bytes) {
-            return ByteReader.decode("an ownership", bytes, in -> {
-                long epoch = in.getLong();
-                List<SlotRange> slots = in.getList(in.getShort(), () -> new SlotRange(in.getShort(), in.getShort()));
-                GivenSlots given = null;
-                if (in.getBoolean()) {
-                    given = new GivenSlots(in.getLong(), new SlotSpan(in.getShort(), in.getShort()), in.getInt(), 0);
-                }
-                return new Owned(epoch, List.copyOf(slots), given);
-            });
-        }
+    /** Decodes a response, or throws {@link IllegalArgumentException} if the bytes are malformed. */
+    static Ownership ownership(byte[] bytes) {
+        return ByteReader.decode("an ownership", bytes, in -> {
+            long epoch = in.getLong();
+            List<SlotRange> slots = in.getList(in.getShort(), () -> new SlotRange(in.getShort(), in.getShort()));
+            Ownership.Given given = null;
+            if (in.getBoolean()) {
+                given = new Ownership.Given(in.getLong(), new SlotRange(in.getShort(), in.getShort()), in.getInt());
+            }
+            return new Ownership(epoch, slots, given);
+        });
     }
 
     /** Reads all remaining bytes as UTF-8 text. */

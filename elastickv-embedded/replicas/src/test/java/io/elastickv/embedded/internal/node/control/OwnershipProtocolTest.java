@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elastickv.api.SlotRange;
+import io.elastickv.embedded.internal.placement.driver.Ownership;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.storage.checkpoint.GivenSlots;
 import io.elastickv.embedded.internal.storage.checkpoint.SlotSpan;
 import java.nio.ByteBuffer;
@@ -34,10 +37,12 @@ class OwnershipProtocolTest {
 
     @Test
     void theBytesOfAnOwnershipStay() {
-        var owned = new OwnershipProtocol.Owned(
-                1, List.of(new SlotRange(2, 3)), new GivenSlots(4, new SlotSpan(5, 6), 7, 0));
-        assertBytes(owned.encode(), "0000000000000001 0001 0002 0003 01 0000000000000004 0005 0006 00000007");
-        assertThat(OwnershipProtocol.Owned.decode(owned.encode())).isEqualTo(owned);
+        byte[] bytes = OwnershipProtocol.encode(
+                new ShardStateMachine.Ownership(1, SlotRanges.of(2, 3), new GivenSlots(4, new SlotSpan(5, 6), 7, 0)));
+        assertBytes(bytes, "0000000000000001 0001 0002 0003 01 0000000000000004 0005 0006 00000007");
+        assertThat(OwnershipProtocol.ownership(bytes))
+                .isEqualTo(
+                        new Ownership(1, List.of(new SlotRange(2, 3)), new Ownership.Given(4, new SlotRange(5, 6), 7)));
     }
 
     @Test
