@@ -8,7 +8,6 @@ import io.elastickv.embedded.internal.node.control.ControlClient;
 import io.elastickv.embedded.internal.placement.load.LoadInfos;
 import io.elastickv.embedded.internal.placement.load.LoadReport;
 import io.elastickv.embedded.internal.placement.load.LoadReportCodec;
-import io.elastickv.embedded.internal.placement.load.LoadReporter;
 import io.elastickv.embedded.internal.placement.load.LoadTable;
 import io.elastickv.embedded.internal.transport.Rpc;
 import java.time.Duration;
@@ -21,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupLoads {
 
-    private final @Nullable LoadReporter reporter;
+    private final @Nullable GroupStorage storage;
     private final EngineRoster roster;
     private final ControlClient control;
     private final LongSupplier wallMillis;
@@ -30,15 +29,15 @@ final class GroupLoads {
     /**
      * Takes the first measurement and registers the handler that sends measurements to other nodes.
      *
-     * @param reporter measures the local replica, or is null if the node is storage-less
+     * @param storage has the local replica, or is null if the node is storage-less
      */
     GroupLoads(
-            @Nullable LoadReporter reporter,
+            @Nullable GroupStorage storage,
             Rpc rpc,
             EngineRoster roster,
             ControlClient control,
             LongSupplier wallMillis) {
-        this.reporter = reporter;
+        this.storage = storage;
         this.roster = roster;
         this.control = control;
         this.wallMillis = wallMillis;
@@ -51,8 +50,8 @@ final class GroupLoads {
 
     /** Ends the current measurement. One thread must call this method once per second. */
     void measure() {
-        if (reporter != null) {
-            latest = reporter.report(wallMillis.getAsLong());
+        if (storage != null) {
+            latest = storage.measureLoad(wallMillis.getAsLong());
         }
     }
 

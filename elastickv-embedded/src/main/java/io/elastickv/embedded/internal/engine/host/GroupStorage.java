@@ -14,7 +14,7 @@ import io.elastickv.embedded.internal.node.directory.DataDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeDisk;
 import io.elastickv.embedded.internal.node.directory.NodeStores;
 import io.elastickv.embedded.internal.node.replica.StorageUpkeep;
-import io.elastickv.embedded.internal.placement.load.LoadReporter;
+import io.elastickv.embedded.internal.placement.load.LoadReport;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.routing.FullNodes;
 import java.util.List;
@@ -107,13 +107,9 @@ final class GroupStorage implements AutoCloseable {
         fullNodes.watchDescriptors(config.name(), directory::isWaitingForDescriptor);
     }
 
-    LoadReporter loadReporter() {
-        return new LoadReporter(
-                config.name(),
-                () -> List.of(shard.metered(shard.checkpoints().liveBytes())),
-                directory::freeBytes,
-                () -> Double.NaN,
-                System::nanoTime);
+    LoadReport measureLoad(long nowMillis) {
+        List<LoadReport.Replica> replicas = List.of(shard.measureLoad(System.nanoTime()));
+        return new LoadReport(config.name(), nowMillis, directory.freeBytes(), Double.NaN, replicas);
     }
 
     NodeMetrics metrics() {

@@ -108,7 +108,7 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
                 config, rpc, router, shards, threads, callbacks, engine.version(), this::clusterIdText);
         this.services = new NodeServices(context);
         ControlClient control = new ControlClient(config.environment(), rpc);
-        this.loads = new GroupLoads(storage == null ? null : storage.loadReporter(), rpc, roster, control, steady);
+        this.loads = new GroupLoads(storage, rpc, roster, control, steady);
         GroupAdmin admin = new GroupAdmin(services, control, engine);
         this.view = new GroupView(context, control, events, admin, engine, loads, lifecycle::failure);
     }

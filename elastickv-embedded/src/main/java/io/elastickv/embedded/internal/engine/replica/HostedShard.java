@@ -129,6 +129,7 @@ public final class HostedShard implements LocalShard, AutoCloseable {
      * Returns the checkpoint files and their readers. The returned object identifies a checkpoint by its command index,
      * which counts commands, and not by its index in the Raft log.
      */
+    @Override
     public ShardCheckpoints checkpoints() {
         return checkpoints;
     }

@@ -6,11 +6,9 @@ import io.elastickv.embedded.internal.node.control.MemoryReservations;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
 import io.elastickv.embedded.internal.node.membership.Membership;
 import io.elastickv.embedded.internal.node.replica.NodeContext;
-import io.elastickv.embedded.internal.node.replica.ShardHost;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.load.LoadReport;
 import io.elastickv.embedded.internal.placement.load.LoadReportCodec;
-import io.elastickv.embedded.internal.placement.load.LoadReporter;
 import io.elastickv.embedded.internal.placement.load.LoadTable;
 import io.elastickv.embedded.internal.placement.load.MemoryReport;
 import io.elastickv.embedded.internal.placement.load.MemoryTable;
@@ -44,7 +42,8 @@ final class Reports {
     private final Router router;
     private final Rpc rpc;
     private final LongSupplier wallMillis;
-    private final @Nullable LoadReporter reporter;
+    private final NodeContext context;
+    private final DoubleSupplier utilization;
     private final @Nullable MemoryReservations reservations;
     private final LoadTable loadTable = new LoadTable();
     private final MemoryTable memory = new MemoryTable();
@@ -56,11 +55,8 @@ final class Reports {
         this.router = context.router();
         this.rpc = context.channel().rpc();
         this.wallMillis = wallMillis;
-        NodeDirectory directory = context.directory();
-        LongSupplier nanos = context.config().environment()::nanoTime;
-        this.reporter = directory == null
-                ? null
-                : new LoadReporter(self, () -> metered(context.hosts()), directory::freeBytes, utilization, nanos);
+        this.context = context;
+        this.utilization = utilization;
         this.reservations = membership.reservations();
         rpc.register(RpcMethods.MEMORY_REPORT, (from, payload, responder) -> {
             try {
@@ -81,11 +77,12 @@ final class Reports {
         });
     }
 
-    /** Returns the load meters of a node's replicas, except for the catalog's replica. */
-    private static List<LoadReporter.Metered> metered(Map<Integer, ShardHost> hosts) {
-        return hosts.values().stream()
+    /** Measures the load of this node's replicas, except for the catalog's replica. */
+    private List<LoadReport.Replica> measureReplicas() {
+        long nowNanos = context.config().environment().nanoTime();
+        return context.hosts().values().stream()
                 .filter(host -> host.groupId() != Catalog.GROUP)
-                .map(ShardHost::metered)
+                .map(host -> host.measureLoad(nowNanos))
                 .toList();
     }
 
@@ -93,10 +90,12 @@ final class Reports {
     void report() {
         ShardRoute route = router.route(Catalog.GROUP);
         String leader = route == null ? null : route.leader();
-        if (reporter == null || reservations == null || leader == null) {
+        NodeDirectory directory = context.directory();
+        if (directory == null || reservations == null || leader == null) {
             return;
         }
-        LoadReport report = reporter.report(wallMillis.getAsLong());
+        LoadReport report = new LoadReport(
+                self, wallMillis.getAsLong(), directory.freeBytes(), utilization.getAsDouble(), measureReplicas());
         MemoryReport memoryReport = reservations.report();
         if (leader.equals(self)) {
             memory.put(self, memoryReport, wallMillis.getAsLong());

@@ -3,7 +3,8 @@ package io.elastickv.embedded.internal.node.replica;
 import io.elastickv.embedded.internal.backup.CheckpointedState;
 import io.elastickv.embedded.internal.backup.ExportableShard;
 import io.elastickv.embedded.internal.backup.MapExcerpt;
-import io.elastickv.embedded.internal.placement.load.LoadReporter;
+import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
+import io.elastickv.embedded.internal.placement.load.LoadReport;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.Replica;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
@@ -23,6 +24,9 @@ public interface LocalShard {
 
     /** Returns the endpoint through which commands and queries reach the replica. */
     ShardEndpoint endpoint();
+
+    /** Returns the checkpoints of the replica's state. */
+    ShardCheckpoints checkpoints();
 
     /**
      * Returns the number of committed log entries that each follower lacks, by the name of its node. The result is
@@ -55,24 +59,24 @@ public interface LocalShard {
     }
 
     /**
-     * Returns the replica's load and size for a load report. May be called on any thread.
-     *
-     * @param sizeBytes the number of bytes that a new replica would have to fetch
+     * Closes the current window of the replica's load meter, and returns the replica's part of a load report. Call this
+     * method once per second, from one thread at a time.
      */
-    default LoadReporter.Metered metered(long sizeBytes) {
+    default LoadReport.Replica measureLoad(long nowNanos) {
         ReplicaStatus status = group().status();
         boolean caughtUp = !status.failed()
                 && !status.stateLost()
                 && !status.memoryLost()
                 && status.commitIndex() - status.appliedIndex() <= CAUGHT_UP_ENTRIES;
-        return new LoadReporter.Metered(
-                group().groupId(),
+        boolean leads = status.role() == Role.LEADER;
+        return new LoadReport.Replica(
+                groupId(),
                 status.term(),
-                status.role() == Role.LEADER,
+                leads,
                 caughtUp,
                 stateMachine().size(),
-                sizeBytes,
-                stateMachine().meter());
+                checkpoints().liveBytes(),
+                stateMachine().meter().roll(nowNanos, leads));
     }
 
     /** Returns the operations that a backup needs. */

@@ -3,8 +3,6 @@ package io.elastickv.embedded.internal.node.replica;
 import io.elastickv.embedded.internal.common.GroupName;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.directory.SplitOrigin;
-import io.elastickv.embedded.internal.placement.load.LoadReporter;
-import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.contract.ReplicaStatus;
@@ -70,6 +68,7 @@ public final class ShardHost implements LocalShard {
         return group;
     }
 
+    @Override
     public ShardCheckpoints checkpoints() {
         return checkpoints;
     }
@@ -91,11 +90,6 @@ public final class ShardHost implements LocalShard {
         return endpoint;
     }
 
-    /** Returns the replica's load and size for a load report. May be called on any thread. */
-    public LoadReporter.Metered metered() {
-        return metered(checkpoints.liveBytes());
-    }
-
     /** Returns how the shard's log began: the parent shard, if any, and the initial slots, epoch and members. */
     public SplitOrigin origin() {
         return origin;
@@ -115,11 +109,6 @@ public final class ShardHost implements LocalShard {
         ShardStateMachine.Ownership now = stateMachine.ownership();
         Configuration by = known == null ? origin.members() : known;
         return new Claim(origin.shard(), now.epoch(), now.slots().ranges(), ShardMembers.nodes(by));
-    }
-
-    @Override
-    public EventLoop loop() {
-        return group.loop();
     }
 
     public @Nullable String preferredLeader() {

@@ -337,7 +337,7 @@ final class LocalReplicasTest {
         Awaitility.await().until(() -> first.stateMachine().logTimeMillis() == 77);
         loop.execute(() -> FailedGroups.fail(first.group()));
         Awaitility.await().until(() -> first.group().status().failed());
-        assertThat(first.metered().caughtUp()).isFalse();
+        assertThat(first.measureLoad(nanos).caughtUp()).isFalse();
 
         replicas.reopenFailed();
         nanos += 999_999_999L;

@@ -18,8 +18,8 @@ import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests load reports of a real state machine. */
-final class LoadReporterTest {
+/** Tests the load that a real state machine measures for its reports. */
+final class MeasuredLoadTest {
 
     private long nanos = 1;
 
@@ -27,15 +27,9 @@ final class LoadReporterTest {
     void commandsAndQueriesOfAShardAreItsLoad() {
         try (ShardStateMachine machine =
                 ShardStateMachine.create(4, 1, SlotRanges.of(0, 16383), StorageKind.HEAP, StorageOptions.DEFAULTS)) {
-            LoadReporter reporter = new LoadReporter(
-                    "n1",
-                    () -> List.of(new LoadReporter.Metered(4, 3, true, true, machine.size(), 77, machine.meter())),
-                    () -> 1L << 30,
-                    () -> 0.25,
-                    () -> nanos);
             byte[] key = "k".getBytes(UTF_8);
             machine.apply(1, put(key)); // A command before the first report counts as recovery, not as load.
-            reporter.report(0);
+            machine.meter().roll(nanos, true);
             for (int i = 2; i < 12; i++) {
                 machine.apply(i, put(key));
                 machine.query(new Query.Get(key), 0);
@@ -43,14 +37,9 @@ final class LoadReporterTest {
                 machine.query(new Query.GetMany(List.of(key, key)), 0);
             }
             nanos += 1_000_000_000L;
-            LoadReport report = reporter.report(1_000);
+            MeterReading reading = machine.meter().roll(nanos, true);
 
-            assertThat(report.node()).isEqualTo("n1");
-            assertThat(report.freeBytes()).isEqualTo(1L << 30);
-            assertThat(report.utilization()).isEqualTo(0.25);
-            LoadReport.Replica replica = report.replicas().get(0);
-            assertThat(replica.entries()).isEqualTo(1);
-            MeterReading reading = replica.reading();
+            assertThat(machine.size()).isEqualTo(1);
             double weight = 1 - Math.exp(-1 / 3.0);
             assertThat(reading.writesPerSecond()).isCloseTo(10 * weight, within(1e-6));
             assertThat(reading.readsPerSecond()).isCloseTo(40 * weight, within(1e-6));
