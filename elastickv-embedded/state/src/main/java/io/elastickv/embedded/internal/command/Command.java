@@ -105,11 +105,6 @@ public sealed interface Command extends Encodable, KeyUse.Declared
         }
 
         @Override
-        public KeyUse keyUse() {
-            return KeyUse.ofStep(this);
-        }
-
-        @Override
         public boolean addsData() {
             // The condition ensures that such a put replaces a value that is at least as long.
             return !(condition instanceof Precondition.ValueIs old && value.length <= old.value().length);
@@ -147,11 +142,6 @@ public sealed interface Command extends Encodable, KeyUse.Declared
 
         public Delete {
             CommandLimits.checkKey(key);
-        }
-
-        @Override
-        public KeyUse keyUse() {
-            return KeyUse.ofStep(this);
         }
 
         @Override
@@ -227,11 +217,6 @@ public sealed interface Command extends Encodable, KeyUse.Declared
         }
 
         @Override
-        public KeyUse keyUse() {
-            return KeyUse.ofStep(this);
-        }
-
-        @Override
         public boolean addsData() {
             return true;
         }
@@ -266,11 +251,6 @@ public sealed interface Command extends Encodable, KeyUse.Declared
 
         public Expire {
             CommandLimits.checkKey(key);
-        }
-
-        @Override
-        public KeyUse keyUse() {
-            return KeyUse.ofStep(this);
         }
 
         @Override
@@ -596,13 +576,19 @@ public sealed interface Command extends Encodable, KeyUse.Declared
     }
 
     /** One step of an {@link AtomicBatch}. */
-    sealed interface Step extends Encodable permits Put, Delete, IncrementOrCreate, Expire, Get, Patch {
+    sealed interface Step extends Encodable, KeyUse.Declared
+            permits Put, Delete, IncrementOrCreate, Expire, Get, Patch {
 
         /** Returns the key that the step operates on. */
         byte[] key();
 
         /** Returns whether the step can make the stored data grow, so that a full node may have to refuse it. */
         boolean addsData();
+
+        @Override
+        default KeyUse keyUse() {
+            return KeyUse.ofStep(this);
+        }
 
         /** Reads a step's type code and fields. */
         static Step read(ByteReader in) {

@@ -51,6 +51,14 @@ public sealed interface TransactionCommand extends Command.OnSlot {
 
     CommandResult applyTo(Handler handler);
 
+    /** A command in the phase {@link TransactionPhase#FOLLOW_UP}. */
+    sealed interface FollowUp extends TransactionCommand {
+        @Override
+        default TransactionPhase phase() {
+            return TransactionPhase.FOLLOW_UP;
+        }
+    }
+
     /** The requirements and steps of a transaction in one slot. */
     record Part(int slot, Command.AtomicBatch batch) implements Writable {
         @Override
@@ -166,16 +174,11 @@ public sealed interface TransactionCommand extends Command.OnSlot {
      * Applies or discards the prepared steps, and unlocks the keys. The result is {@link CommandResult.Done}, even for
      * a repeated command.
      */
-    record Finish(TransactionId id, int slot, boolean commit) implements TransactionCommand {
+    record Finish(TransactionId id, int slot, boolean commit) implements FollowUp {
 
         @Override
         public KeyUse keyUse() {
             return commit ? KeyUse.ofLookups(lookups -> lookups.preparedWrites(id, List.of(slot))) : KeyUse.NONE;
-        }
-
-        @Override
-        public TransactionPhase phase() {
-            return TransactionPhase.FOLLOW_UP;
         }
 
         @Override
@@ -194,15 +197,10 @@ public sealed interface TransactionCommand extends Command.OnSlot {
      * Deletes the record that a transaction has committed. Sent after every prepared slot has applied its part of the
      * transaction. The result is {@link CommandResult.Done}.
      */
-    record Forget(TransactionId id) implements TransactionCommand, KeyUse.None {
+    record Forget(TransactionId id) implements FollowUp, KeyUse.None {
         @Override
         public int slot() {
             return id.primarySlot();
-        }
-
-        @Override
-        public TransactionPhase phase() {
-            return TransactionPhase.FOLLOW_UP;
         }
 
         @Override
@@ -316,7 +314,7 @@ public sealed interface TransactionCommand extends Command.OnSlot {
     }
 
     /** Like {@link Finish}, but for several slots. */
-    record FinishSlots(TransactionId id, List<Integer> slots, boolean commit) implements TransactionCommand {
+    record FinishSlots(TransactionId id, List<Integer> slots, boolean commit) implements FollowUp {
         public FinishSlots {
             checkNotEmpty(slots);
         }
@@ -329,11 +327,6 @@ public sealed interface TransactionCommand extends Command.OnSlot {
         @Override
         public KeyUse keyUse() {
             return commit ? KeyUse.ofLookups(lookups -> lookups.preparedWrites(id, slots)) : KeyUse.NONE;
-        }
-
-        @Override
-        public TransactionPhase phase() {
-            return TransactionPhase.FOLLOW_UP;
         }
 
         @Override
@@ -357,15 +350,10 @@ public sealed interface TransactionCommand extends Command.OnSlot {
      * @param finished the transactions that all slots have applied, whose commit records can be deleted
      */
     record Heartbeat(int slot, List<TransactionId> running, List<TransactionId> finished)
-            implements TransactionCommand, KeyUse.None {
+            implements FollowUp, KeyUse.None {
         @Override
         public @Nullable TransactionId id() {
             return null;
-        }
-
-        @Override
-        public TransactionPhase phase() {
-            return TransactionPhase.FOLLOW_UP;
         }
 
         @Override
