@@ -55,7 +55,28 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
 
     /** The settings of one view of a queue. They are not stored in the cluster. */
     private record Settings(
-            long visibilityMillis, int maxDeliveries, long retryMillis, long maxHandlingMillis, long maxSize) {}
+            long visibilityMillis, int maxDeliveries, long retryMillis, long maxHandlingMillis, long maxSize) {
+
+        Settings withVisibilityMillis(long other) {
+            return new Settings(other, maxDeliveries, retryMillis, maxHandlingMillis, maxSize);
+        }
+
+        Settings withMaxDeliveries(int other) {
+            return new Settings(visibilityMillis, other, retryMillis, maxHandlingMillis, maxSize);
+        }
+
+        Settings withRetryMillis(long other) {
+            return new Settings(visibilityMillis, maxDeliveries, other, maxHandlingMillis, maxSize);
+        }
+
+        Settings withMaxHandlingMillis(long other) {
+            return new Settings(visibilityMillis, maxDeliveries, retryMillis, other, maxSize);
+        }
+
+        Settings withMaxSize(long other) {
+            return new Settings(visibilityMillis, maxDeliveries, retryMillis, maxHandlingMillis, other);
+        }
+    }
 
     StoreQueue(NodeQueues node, QueueKeys keys, Codec<T> codec) {
         this(node, keys, codec, new Settings(30_000, 10, 1_000, 3_600_000, 0));
@@ -131,12 +152,7 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
 
     @Override
     public DistributedQueue<T> withVisibilityTimeout(Duration timeout) {
-        return with(new Settings(
-                visibilityMillis(timeout),
-                settings.maxDeliveries,
-                settings.retryMillis,
-                settings.maxHandlingMillis,
-                settings.maxSize));
+        return with(settings.withVisibilityMillis(visibilityMillis(timeout)));
     }
 
     @Override
@@ -144,12 +160,7 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
         if (deliveries < 1) {
             throw ApiMapping.invalid("maxDeliveries = " + deliveries + ": must be positive");
         }
-        return with(new Settings(
-                settings.visibilityMillis,
-                deliveries,
-                settings.retryMillis,
-                settings.maxHandlingMillis,
-                settings.maxSize));
+        return with(settings.withMaxDeliveries(deliveries));
     }
 
     @Override
@@ -157,12 +168,7 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
         if (delay.isNegative()) {
             throw ApiMapping.invalid("retry delay = " + delay + ": must not be negative");
         }
-        return with(new Settings(
-                settings.visibilityMillis,
-                settings.maxDeliveries,
-                delayMillis(delay),
-                settings.maxHandlingMillis,
-                settings.maxSize));
+        return with(settings.withRetryMillis(delayMillis(delay)));
     }
 
     @Override
@@ -170,12 +176,7 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
         if (time.isNegative()) {
             throw ApiMapping.invalid("maximum handling time = " + time + ": must not be negative");
         }
-        return with(new Settings(
-                settings.visibilityMillis,
-                settings.maxDeliveries,
-                settings.retryMillis,
-                delayMillis(time),
-                settings.maxSize));
+        return with(settings.withMaxHandlingMillis(delayMillis(time)));
     }
 
     @Override
@@ -183,12 +184,7 @@ final class StoreQueue<T> implements TransactionalQueue<T> {
         if (messages < 1) {
             throw ApiMapping.invalid("maxSize = " + messages + ": must be positive");
         }
-        return with(new Settings(
-                settings.visibilityMillis,
-                settings.maxDeliveries,
-                settings.retryMillis,
-                settings.maxHandlingMillis,
-                messages));
+        return with(settings.withMaxSize(messages));
     }
 
     private Enqueue encode(T message, EnqueueOptions options) {
