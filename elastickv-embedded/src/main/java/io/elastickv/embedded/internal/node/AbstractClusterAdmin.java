@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.node;
 
+import static io.elastickv.embedded.internal.client.call.ApiMapping.invalid;
+
 import io.elastickv.api.ClusterAdmin;
 import io.elastickv.api.CollectionInfo;
 import io.elastickv.api.InvalidRequestException;
@@ -193,11 +195,6 @@ public abstract class AbstractClusterAdmin implements ClusterAdmin, CollectionSa
             }
         }
         throw invalid("shard = " + shardId + ": there is no such shard");
-    }
-
-    /** Returns the exception for an invalid argument. */
-    public static InvalidRequestException invalid(String message) {
-        return new InvalidRequestException(InvalidRequestException.Reason.INVALID_ARGUMENT, message);
     }
 
     /** Returns the time on the monotonic clock at which a timeout that starts now expires. */

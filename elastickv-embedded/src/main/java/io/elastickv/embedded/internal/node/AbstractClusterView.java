@@ -1,6 +1,6 @@
 package io.elastickv.embedded.internal.node;
 
-import static io.elastickv.embedded.internal.node.AbstractClusterAdmin.invalid;
+import static io.elastickv.embedded.internal.client.call.ApiMapping.invalid;
 
 import io.elastickv.api.Automation;
 import io.elastickv.api.ClusterEvent;

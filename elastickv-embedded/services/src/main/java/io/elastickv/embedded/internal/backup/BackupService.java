@@ -5,12 +5,12 @@ import io.elastickv.api.Backups;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.ImportMode;
 import io.elastickv.api.ImportResult;
-import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.backup.file.BackupContents;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.Timeouts;
+import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.common.ReservedKeys;
@@ -134,8 +134,7 @@ public final class BackupService implements Backups, AutoCloseable {
             return ConfiguredPaths.resolve("file", Objects.requireNonNull(file, "file"))
                     .toAbsolutePath();
         } catch (IllegalArgumentException e) {
-            throw new InvalidRequestException(
-                    InvalidRequestException.Reason.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+            throw ApiMapping.invalid(String.valueOf(e.getMessage()));
         }
     }
 

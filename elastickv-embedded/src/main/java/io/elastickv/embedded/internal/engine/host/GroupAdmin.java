@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.engine.host;
 
+import static io.elastickv.embedded.internal.client.call.ApiMapping.invalid;
+
 import io.elastickv.api.Automation;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.LostMajority;

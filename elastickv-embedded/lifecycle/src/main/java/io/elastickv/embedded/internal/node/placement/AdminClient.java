@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.placement;
 
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.Environment;
@@ -66,9 +67,7 @@ final class AdminClient {
                     case DONE -> {
                         return answer;
                     }
-                    case REFUSED ->
-                        throw new InvalidRequestException(
-                                InvalidRequestException.Reason.INVALID_ARGUMENT, answer.text());
+                    case REFUSED -> throw ApiMapping.invalid(answer.text());
                     case LATER -> problem = answer.text();
                     case NO_LEADER -> problem = "the catalog's leader has changed, and the new leader is not known yet";
                 }

@@ -3,13 +3,13 @@ package io.elastickv.embedded.internal.node.placement;
 import io.elastickv.api.Automation;
 import io.elastickv.api.ClusterLoads;
 import io.elastickv.api.ElastickvException;
-import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.NodeInfo;
 import io.elastickv.api.OperationInfo;
 import io.elastickv.api.PlanInfo;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.UpgradeStatus;
 import io.elastickv.embedded.internal.client.Timeouts;
+import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.common.Answer;
 import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.base.Peers;
@@ -192,9 +192,7 @@ public final class PlacementView {
 
     public void setReplicationFactor(int replicas, Duration timeout) {
         if (replicas < 1 || replicas > MAX_REPLICAS) {
-            throw new InvalidRequestException(
-                    InvalidRequestException.Reason.INVALID_ARGUMENT,
-                    "replicas = " + replicas + ": must be within 1-" + MAX_REPLICAS);
+            throw ApiMapping.invalid("replicas = " + replicas + ": must be within 1-" + MAX_REPLICAS);
         }
         change(Kind.REPLICATION, replicas, timeout, settings -> settings.replicationFactor() == replicas);
     }

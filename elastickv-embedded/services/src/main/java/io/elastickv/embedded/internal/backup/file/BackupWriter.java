@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.backup.file;
 import io.elastickv.api.BackupInfo;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.embedded.internal.backup.file.BackupFormat.Header;
+import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.files.NodeFiles;
 import io.elastickv.embedded.internal.files.NodeFiles.NodeFile;
 import java.io.IOException;
@@ -88,8 +89,7 @@ public final class BackupWriter implements AutoCloseable {
             throw FileProblems.of("looking for", target, e);
         }
         if (exists) {
-            throw new InvalidRequestException(
-                    InvalidRequestException.Reason.INVALID_ARGUMENT,
+            throw ApiMapping.invalid(
                     "file " + target + ": exists already, and a backup never overwrites a file; choose another name");
         }
     }
