@@ -52,11 +52,6 @@ public final class RequestParser {
     private int count;
     private long requestBytes;
 
-    /** Creates a parser for a new stream, which always has room for a request within the limits. */
-    public RequestParser(Limits limits) {
-        this(limits, bytes -> true);
-    }
-
     /**
      * Creates a parser for a new stream.
      *

@@ -50,7 +50,7 @@ class RequestParserTest {
         byte[] bytes = stream.toString().getBytes(ISO_8859_1);
         for (int first = 0; first <= bytes.length; first++) {
             for (int second = first; second <= bytes.length; second++) {
-                RequestParser parser = new RequestParser(LIMITS);
+                RequestParser parser = newParser(LIMITS);
                 ByteBuf in = Unpooled.buffer();
                 List<String> actual = new ArrayList<>();
                 in.writeBytes(bytes, 0, first);
@@ -78,7 +78,7 @@ class RequestParserTest {
             for (int i = 1 + random.nextInt(4); i > 0; i--) {
                 mutate(bytes, random);
             }
-            RequestParser parser = new RequestParser(LIMITS);
+            RequestParser parser = newParser(LIMITS);
             ByteBuf in = Unpooled.buffer(bytes.length);
             int split = random.nextInt(bytes.length + 1);
             try {
@@ -122,14 +122,13 @@ class RequestParserTest {
 
     @Test
     void announcedSizesAllocateNothing() throws ProtocolException {
-        RequestParser parser = new RequestParser(new RequestParser.Limits(16 << 20, 1 << 20, 64 << 20));
+        RequestParser parser = newParser(new RequestParser.Limits(16 << 20, 1 << 20, 64 << 20));
         ByteBuf in = Unpooled.copiedBuffer("*1048576\r\n$16777216\r\n", ISO_8859_1);
         // The parser must not allocate the sizes that a request merely announces. Here, that would take 16 MB for the
         // array and 16 MB for the string, on each of many connections.
         List<RequestParser> parsers = new ArrayList<>();
         for (int i = 0; i < 2000; i++) {
-            RequestParser each =
-                    i == 0 ? parser : new RequestParser(new RequestParser.Limits(16 << 20, 1 << 20, 64 << 20));
+            RequestParser each = i == 0 ? parser : newParser(new RequestParser.Limits(16 << 20, 1 << 20, 64 << 20));
             assertThat(each.next(in.duplicate())).isNull();
             parsers.add(each);
         }
@@ -151,14 +150,14 @@ class RequestParserTest {
             })
     void errorsHaveTheTextsOfRedis(String input, String message) {
         ByteBuf in = Unpooled.copiedBuffer(input.replace("_", "\r\n") + "\r\n", ISO_8859_1);
-        assertThatThrownBy(() -> new RequestParser(LIMITS).next(in))
+        assertThatThrownBy(() -> newParser(LIMITS).next(in))
                 .isInstanceOf(ProtocolException.class)
                 .hasMessage(message);
     }
 
     @Test
     void aRequestOfManyStringsIsBoundedAsAWhole() throws ProtocolException {
-        RequestParser parser = new RequestParser(LIMITS);
+        RequestParser parser = newParser(LIMITS);
         String string = "$1000000\r\n" + "x".repeat(1_000_000) + "\r\n";
         ByteBuf in = Unpooled.copiedBuffer("*10\r\n" + string.repeat(4), ISO_8859_1);
         assertThat(parser.next(in)).isNull();
@@ -174,17 +173,21 @@ class RequestParserTest {
             {"*1\r\n$", "too big bulk count string"}
         }) {
             ByteBuf in = Unpooled.copiedBuffer(each[0] + "1".repeat(70_000), ISO_8859_1);
-            assertThatThrownBy(() -> new RequestParser(LIMITS).next(in)).hasMessage(each[1]);
+            assertThatThrownBy(() -> newParser(LIMITS).next(in)).hasMessage(each[1]);
         }
     }
 
     @Test
     void withoutPasswordTheLimitsAreNarrow() {
-        RequestParser parser = new RequestParser(LIMITS);
+        RequestParser parser = newParser(LIMITS);
         parser.authenticated(false);
         assertThatThrownBy(() -> parser.next(Unpooled.copiedBuffer("*11\r\n", ISO_8859_1)))
                 .hasMessage("unauthenticated multibulk length");
         assertThatThrownBy(() -> parser.next(Unpooled.copiedBuffer("*2\r\n$16385\r\n", ISO_8859_1)))
                 .hasMessage("unauthenticated bulk length");
+    }
+
+    private static RequestParser newParser(RequestParser.Limits limits) {
+        return new RequestParser(limits, bytes -> true);
     }
 }

@@ -250,20 +250,6 @@ public final class ClusterLayout {
     }
 
     /**
-     * Combines this layout with another layout. The result contains the data directory {@link #replacements} of both
-     * layouts, and the newer of the two member lists. If the other layout adds nothing, the result is this layout.
-     *
-     * @throws IllegalArgumentException if the other layout belongs to a different cluster
-     */
-    public ClusterLayout merged(ClusterLayout other) {
-        if (!Arrays.equals(clusterId, other.clusterId)) {
-            throw new IllegalArgumentException("cannot merge the layout of cluster " + other.clusterIdText()
-                    + " into the layout of cluster " + clusterIdText());
-        }
-        return with(other.roster).merged(other.replacements);
-    }
-
-    /**
      * Returns a layout that also contains the given records of replaced data directories. A record is used only if its
      * node is a current member or an initial member. If no record is new, the result is this layout.
      */

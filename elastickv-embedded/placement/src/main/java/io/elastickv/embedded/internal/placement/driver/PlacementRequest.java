@@ -20,12 +20,7 @@ public sealed interface PlacementRequest {
      *     have belonged to another member.
      */
     record Join(String name, String host, int port, String nodeId, String zone, int version, boolean discovers)
-            implements PlacementRequest {
-        /** Creates the request of a node that does not use discovery. */
-        public Join(String name, String host, int port, String nodeId, String zone, int version) {
-            this(name, host, port, nodeId, zone, version, false);
-        }
-    }
+            implements PlacementRequest {}
 
     /** Holds back upgrades of the cluster version, or allows them again. */
     record HoldUpgrade(boolean held) implements PlacementRequest {}

@@ -208,18 +208,16 @@ class ClusterLayoutTest {
     void successionsComeTogetherInWhateverOrderTheyAreHeardOf() {
         ClusterLayout one = golden().succeeded("n2", "aa", 1000);
         ClusterLayout other = golden().succeeded("n2", "bb", 2000).succeeded("n1", "cc", 7);
-        assertThat(one.merged(other).toText()).isEqualTo(other.merged(one).toText());
-        assertThat(one.merged(other).nodeIdOf("n2")).isEqualTo("bb");
-        assertThat(one.merged(other).nodeIdOf("n1")).isEqualTo("cc");
-        assertThat(other.merged(one).merged(other).toText())
-                .isEqualTo(one.merged(other).toText());
-        assertThat(one.merged(golden())).isSameAs(one);
+        assertThat(one.merged(other.replacements()).toText())
+                .isEqualTo(other.merged(one.replacements()).toText());
+        assertThat(one.merged(other.replacements()).nodeIdOf("n2")).isEqualTo("bb");
+        assertThat(one.merged(other.replacements()).nodeIdOf("n1")).isEqualTo("cc");
+        assertThat(other.merged(one.replacements()).merged(other.replacements()).toText())
+                .isEqualTo(one.merged(other.replacements()).toText());
+        assertThat(one.merged(golden().replacements())).isSameAs(one);
         assertThat(golden().merged(List.of(new DirectoryReplacement("orphan", 1, "x")))
                         .replacements())
                 .isEmpty();
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> one.merged(new ClusterLayout(members(2), 8, 3)))
-                .withMessageContaining("cannot merge the layout of cluster");
     }
 
     private static ClusterLayout joined() {
@@ -262,8 +260,8 @@ class ClusterLayoutTest {
         ClusterLayout later = joined().with(new ClusterLayout.Roster(9, golden().members()));
         assertThat(later.members()).isEqualTo(golden().members());
         assertThat(later.with(joined().roster())).isSameAs(later);
-        assertThat(joined().merged(later).members()).isEqualTo(golden().members());
-        assertThat(later.merged(joined()).members()).isEqualTo(golden().members());
+        assertThat(joined().with(later.roster()).members()).isEqualTo(golden().members());
+        assertThat(later.with(joined().roster()).members()).isEqualTo(golden().members());
         assertThat(golden().with(new ClusterLayout.Roster(3, golden().members()))
                         .roster())
                 .as("nothing new")

@@ -94,7 +94,8 @@ class DriverFailoverTest {
                         rig -> {
                             rig.request(new PlacementRequest.SetAutomation(AutomationSwitches.ALL));
                             rig.world.addNode("n7");
-                            rig.request(new PlacementRequest.Join("n7", "h", 1, "d7", "", ClusterVersion.CURRENT));
+                            rig.request(
+                                    new PlacementRequest.Join("n7", "h", 1, "d7", "", ClusterVersion.CURRENT, false));
                             rig.request(new PlacementRequest.SetAutomation(AutomationSwitches.OFF));
                             rig.rounds(3);
                             CatalogNode node = rig.state().nodes().get("n7");

@@ -133,7 +133,7 @@ class DriverSimulationTest {
                         String name = "n" + nextNode++;
                         rig.world.addNode(name);
                         rig.request(new PlacementRequest.Join(
-                                name, "h-" + name, 1, "d-" + name, "", ClusterVersion.CURRENT));
+                                name, "h-" + name, 1, "d-" + name, "", ClusterVersion.CURRENT, false));
                     }
                 }
                 case 1 -> rig.request(new PlacementRequest.Drain(node));

@@ -249,7 +249,7 @@ class HandOverDriverTest {
     }
 
     private static PlacementRequest join(String name, String host) {
-        return new PlacementRequest.Join(name, host, 7801, "directory-" + name, "", ClusterVersion.CURRENT);
+        return new PlacementRequest.Join(name, host, 7801, "directory-" + name, "", ClusterVersion.CURRENT, false);
     }
 
     /** Repeats the nodes' drain requests until the nodes are no longer members, and then ends the nodes. */

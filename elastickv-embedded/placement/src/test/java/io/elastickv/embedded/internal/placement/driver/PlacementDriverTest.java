@@ -389,7 +389,7 @@ class PlacementDriverTest {
     void aNodeJoinsAndGetsReplicas() {
         DriverRig rig = DriverRig.of(3, 8);
         rig.round();
-        rig.request(new PlacementRequest.Join("n4", "10.0.0.4", 7804, "d4", "z", ClusterVersion.CURRENT));
+        rig.request(new PlacementRequest.Join("n4", "10.0.0.4", 7804, "d4", "z", ClusterVersion.CURRENT, false));
         assertThat(rig.state().nodes().get("n4").lifecycle()).isEqualTo(NodeState.Lifecycle.JOINING);
         rig.rounds(8);
         assertThat(rig.state().nodes().get("n4").lifecycle()).isEqualTo(NodeState.Lifecycle.JOINING);
@@ -442,8 +442,8 @@ class PlacementDriverTest {
         rig.round();
         for (int i = 4; i <= 6; i++) {
             rig.world.addNode("n" + i);
-            rig.request(
-                    new PlacementRequest.Join("n" + i, "10.0.0." + i, 7800 + i, "d" + i, "", ClusterVersion.CURRENT));
+            rig.request(new PlacementRequest.Join(
+                    "n" + i, "10.0.0." + i, 7800 + i, "d" + i, "", ClusterVersion.CURRENT, false));
         }
         rig.settle(4000, 60);
 
@@ -474,7 +474,7 @@ class PlacementDriverTest {
         rig.world.kill("n2");
         rig.driver.raiseVersion(rig.world.now);
         assertThat(rig.state().settings().version()).isEqualTo(ClusterVersion.FIRST);
-        rig.request(new PlacementRequest.Join("old", "10.0.0.8", 7808, "d8", "", ClusterVersion.FIRST));
+        rig.request(new PlacementRequest.Join("old", "10.0.0.8", 7808, "d8", "", ClusterVersion.FIRST, false));
         assertThat(rig.state().nodes()).containsKey("old");
 
         rig.world.revive("n2");
@@ -482,7 +482,8 @@ class PlacementDriverTest {
         rig.driver.raiseVersion(rig.world.now);
 
         assertThat(rig.state().settings().version()).isEqualTo(ClusterVersion.CURRENT);
-        assertThat(rig.refused(new PlacementRequest.Join("older", "10.0.0.9", 7809, "d9", "", ClusterVersion.FIRST)))
+        assertThat(rig.refused(
+                        new PlacementRequest.Join("older", "10.0.0.9", 7809, "d9", "", ClusterVersion.FIRST, false)))
                 .contains("older version of Elastickv")
                 .contains("start it with the version that they run");
         rig.request(new PlacementRequest.SetReplicationFactor(1));
@@ -495,12 +496,15 @@ class PlacementDriverTest {
         DriverRig rig = quiet(3, 4);
         String d2 = rig.state().nodes().get("n2").nodeId();
 
-        assertThat(rig.refused(new PlacementRequest.Join("n2", "10.0.0.2", 7802, "other", "", ClusterVersion.CURRENT)))
+        assertThat(rig.refused(
+                        new PlacementRequest.Join("n2", "10.0.0.2", 7802, "other", "", ClusterVersion.CURRENT, false)))
                 .contains("a node named n2 is already a member")
                 .contains("10.0.0.2:7802");
-        assertThat(rig.refused(new PlacementRequest.Join("n9", "10.0.0.2", 7802, "d9", "", ClusterVersion.CURRENT)))
+        assertThat(rig.refused(
+                        new PlacementRequest.Join("n9", "10.0.0.2", 7802, "d9", "", ClusterVersion.CURRENT, false)))
                 .contains("belongs to node n2");
-        assertThat(rig.refused(new PlacementRequest.Join("n9", "10.0.0.9", 7802, d2, "", ClusterVersion.CURRENT)))
+        assertThat(rig.refused(
+                        new PlacementRequest.Join("n9", "10.0.0.9", 7802, d2, "", ClusterVersion.CURRENT, false)))
                 .contains("belongs to node n2");
         assertThat(rig.refused(new PlacementRequest.Split(9, 1))).contains("no shard 9");
         assertThat(rig.refused(new PlacementRequest.Split(1, 4096)))
@@ -531,7 +535,7 @@ class PlacementDriverTest {
         rig.round();
         rig.world.addNode("n4");
         for (int i = 0; i < 2; i++) {
-            rig.request(new PlacementRequest.Join("n4", "10.0.0.4", 7804, "d4", "", ClusterVersion.CURRENT));
+            rig.request(new PlacementRequest.Join("n4", "10.0.0.4", 7804, "d4", "", ClusterVersion.CURRENT, false));
             long joined = rig.state().nodes().get("n4").joinedMillis();
             assertThat(rig.state().hasReleased("n4", joined)).isFalse();
             rig.settle(4000, 60);
@@ -549,9 +553,9 @@ class PlacementDriverTest {
         DriverRig rig = quiet(3, 4);
         String d2 = rig.state().nodes().get("n2").nodeId();
         long before = rig.state().revision();
-        rig.request(new PlacementRequest.Join("n2", "10.0.0.2", 7802, d2, "", ClusterVersion.CURRENT));
+        rig.request(new PlacementRequest.Join("n2", "10.0.0.2", 7802, d2, "", ClusterVersion.CURRENT, false));
         assertThat(rig.state().revision()).isEqualTo(before);
-        rig.request(new PlacementRequest.Join("n2", "10.0.0.22", 7802, d2, "z", ClusterVersion.CURRENT));
+        rig.request(new PlacementRequest.Join("n2", "10.0.0.22", 7802, d2, "z", ClusterVersion.CURRENT, false));
         assertThat(rig.state().nodes().get("n2").host()).isEqualTo("10.0.0.22");
         assertThat(rig.state().nodes().get("n2").zone()).isEqualTo("z");
     }

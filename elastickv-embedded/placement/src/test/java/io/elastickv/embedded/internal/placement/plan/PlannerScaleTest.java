@@ -172,7 +172,7 @@ final class PlannerScaleTest {
                             ShardLoad.NOT_COLD));
         }
         PlanSettings settings = PlanSettings.DEFAULT.with(new PlanSettings.Budgets(1000, 300, 2, 2, 64L << 30, 12));
-        CatalogView view = new CatalogView(nodes, shards, List.of(), settings);
+        CatalogView view = new CatalogView(nodes, shards, List.of(), List.of(), settings, true);
         Loads all = new Loads(loads);
         long best = Long.MAX_VALUE;
         long worst = 0;

@@ -81,7 +81,7 @@ final class PlannerTest {
     }
 
     private Plan plan() {
-        CatalogView view = new CatalogView(nodes, shards, running, settings);
+        CatalogView view = new CatalogView(nodes, shards, running, List.of(), settings, true);
         Plan plan = Planner.plan(view, new Loads(loads), NOW);
         PlanChecker.check(view, plan, NOW);
         return plan;
@@ -694,7 +694,7 @@ final class PlannerTest {
         assertThat(operations()).as("one at a time").containsExactly(new Operation.MergeShards(1, 1, 2, 1));
 
         Loads busy = new Loads(loads, Map.of("a", 0.5, "b", 0.5, "c", 0.5));
-        assertThat(Planner.plan(new CatalogView(nodes, shards, running, settings), busy, NOW)
+        assertThat(Planner.plan(new CatalogView(nodes, shards, running, List.of(), settings, true), busy, NOW)
                         .operations())
                 .as("one event loop might not do for both")
                 .isEmpty();

@@ -94,12 +94,6 @@ public final class SessionTable {
         }
     }
 
-    /** Like {@link #begin(long, long, long, long, long)}, for a session that this shard opened. */
-    @Nullable
-    CommandResult begin(long id, long sequence, long ackedBelow, long nowMillis) {
-        return begin(id, 0, sequence, ackedBelow, nowMillis);
-    }
-
     /**
      * Checks whether a command should be applied.
      *

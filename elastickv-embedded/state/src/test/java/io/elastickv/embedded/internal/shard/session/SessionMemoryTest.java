@@ -36,7 +36,7 @@ class SessionMemoryTest {
             long id = ++index << 19;
             table.open(id, now++);
             for (long sequence = 1; sequence <= burst; sequence++) {
-                assertThat(table.begin(id, sequence, 1, now)).isNull(); // All were sent before the first reply.
+                assertThat(table.begin(id, 0, sequence, 1, now)).isNull(); // All were sent before the first reply.
                 table.finish(id, sequence, result.apply(++index));
             }
         }

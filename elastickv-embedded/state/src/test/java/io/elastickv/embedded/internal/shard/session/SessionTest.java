@@ -112,7 +112,7 @@ class SessionTest {
     void aSessionThatMayHaveBeenClosedIsNotTakenInAgain() {
         SessionTable table = new SessionTable(new SessionLimits(2, 1_000, 100, 1_000));
         table.open(1, 10);
-        assertThat(table.begin(1, 1, 1, 20)).isNull();
+        assertThat(table.begin(1, 0, 1, 1, 20)).isNull();
         table.finish(1, 1, new Incremented(5));
         table.open(2, 21);
         table.open(3, 22); // Evicts the first session.
@@ -140,7 +140,7 @@ class SessionTest {
         other.open(1, 10);
         other.absorb(SessionTable.export(full.capture()), 22);
         assertThat(other.begin(1, 10, 1, 1, 23)).isEqualTo(new SessionUnknown());
-        assertThat(other.begin(2, 1, 1, 23)).isNull();
+        assertThat(other.begin(2, 0, 1, 1, 23)).isNull();
 
         SessionTable knowing = new SessionTable(new SessionLimits(10, 1_000, 100, 1_000));
         knowing.open(1, 10);
@@ -155,10 +155,10 @@ class SessionTest {
         other.open(3, 1_010); // Evicts the previous session.
         SessionTable table = new SessionTable(new SessionLimits(10, 1_000, 100, 1_000));
         table.open(1, 4);
-        assertThat(table.begin(1, 1, 1, 1_003)).isNull();
+        assertThat(table.begin(1, 0, 1, 1, 1_003)).isNull();
         table.absorb(SessionTable.export(other.capture()), 1_010);
-        assertThat(table.begin(1, 1, 1, 1_011)).isNull();
-        assertThat(table.begin(3, 1, 1, 1_011)).isNull();
+        assertThat(table.begin(1, 0, 1, 1, 1_011)).isNull();
+        assertThat(table.begin(3, 0, 1, 1, 1_011)).isNull();
     }
 
     @Test
@@ -166,11 +166,11 @@ class SessionTest {
         SessionTable table = new SessionTable(new SessionLimits(2, 1_000, 100, 1_000));
         table.open(1, 0);
         table.open(2, 0);
-        assertThat(table.begin(1, 1, 1, 0)).isNull();
+        assertThat(table.begin(1, 0, 1, 1, 0)).isNull();
         table.finish(1, 1, new Incremented(5));
         table.open(3, 0);
-        assertThat(table.begin(2, 1, 1, 0)).isEqualTo(new SessionUnknown());
-        assertThat(table.begin(1, 1, 1, 0)).isEqualTo(new Incremented(5));
+        assertThat(table.begin(2, 0, 1, 1, 0)).isEqualTo(new SessionUnknown());
+        assertThat(table.begin(1, 0, 1, 1, 0)).isEqualTo(new Incremented(5));
         assertThat(table.size()).isEqualTo(2);
     }
 
@@ -192,20 +192,20 @@ class SessionTest {
         Written large = new Written(true, 1, new StoredValue(new byte[400], 1, 0));
         for (int session = 1; session <= 2; session++) {
             for (int sequence = 1; sequence <= 2; sequence++) {
-                assertThat(table.begin(session, sequence, 1, 0)).isNull();
+                assertThat(table.begin(session, 0, sequence, 1, 0)).isNull();
                 table.finish(session, sequence, large);
                 assertThat(table.payloadBytes()).isLessThanOrEqualTo(1_000);
             }
         }
-        assertThat(table.begin(1, 1, 1, 0)).isEqualTo(new OutcomeForgotten());
-        assertThat(table.begin(1, 2, 1, 0)).isEqualTo(new OutcomeForgotten());
-        assertThat(table.begin(2, 1, 1, 0)).isEqualTo(large);
-        assertThat(table.begin(2, 3, 3, 0)).isNull();
+        assertThat(table.begin(1, 0, 1, 1, 0)).isEqualTo(new OutcomeForgotten());
+        assertThat(table.begin(1, 0, 2, 1, 0)).isEqualTo(new OutcomeForgotten());
+        assertThat(table.begin(2, 0, 1, 1, 0)).isEqualTo(large);
+        assertThat(table.begin(2, 0, 3, 3, 0)).isNull();
         table.finish(2, 3, new Written(true, 1, new StoredValue(new byte[5_000], 1, 0)));
-        assertThat(table.begin(2, 3, 3, 0))
+        assertThat(table.begin(2, 0, 3, 3, 0))
                 .as("the last one is kept, whatever its size")
                 .isInstanceOf(Written.class);
-        assertThat(table.begin(2, 4, 4, 0)).isNull();
+        assertThat(table.begin(2, 0, 4, 4, 0)).isNull();
         assertThat(table.payloadBytes()).isZero();
     }
 
@@ -214,15 +214,15 @@ class SessionTest {
         SessionTable table = new SessionTable(new SessionLimits(10, 1_000, 100, 1_000));
         table.open(1, 0);
         for (int sequence = 1; sequence <= 150; sequence++) {
-            assertThat(table.begin(1, sequence, 1, 0)).isNull();
+            assertThat(table.begin(1, 0, sequence, 1, 0)).isNull();
             table.finish(1, sequence, new Incremented(sequence));
         }
-        assertThat(table.begin(1, 50, 1, 0)).isEqualTo(new OutcomeForgotten());
-        assertThat(table.begin(1, 51, 1, 0)).isEqualTo(new Incremented(51));
-        assertThat(table.begin(1, Long.MAX_VALUE, 1, 0)).isNull();
+        assertThat(table.begin(1, 0, 50, 1, 0)).isEqualTo(new OutcomeForgotten());
+        assertThat(table.begin(1, 0, 51, 1, 0)).isEqualTo(new Incremented(51));
+        assertThat(table.begin(1, 0, Long.MAX_VALUE, 1, 0)).isNull();
         table.finish(1, Long.MAX_VALUE, new Incremented(7));
-        assertThat(table.begin(1, 150, 1, 0)).isEqualTo(new OutcomeForgotten());
-        assertThat(table.begin(1, Long.MAX_VALUE, 1, 0)).isEqualTo(new Incremented(7));
+        assertThat(table.begin(1, 0, 150, 1, 0)).isEqualTo(new OutcomeForgotten());
+        assertThat(table.begin(1, 0, Long.MAX_VALUE, 1, 0)).isEqualTo(new Incremented(7));
     }
 
     /**
@@ -235,15 +235,15 @@ class SessionTest {
         for (int session = 1; session <= 10; session++) {
             table.open(session, 0);
             for (int sequence = 1; sequence <= 100; sequence++) {
-                assertThat(table.begin(session, sequence, 1, 0)).isNull();
+                assertThat(table.begin(session, 0, sequence, 1, 0)).isNull();
                 table.finish(session, sequence, new Incremented(sequence));
                 assertThat(table.heapBytes()).isLessThanOrEqualTo(20_000);
             }
         }
-        assertThat(table.begin(10, 1, 1, 0)).isEqualTo(new Incremented(1));
-        assertThat(table.begin(1, 1, 1, 0)).isEqualTo(new OutcomeForgotten());
-        assertThat(table.begin(1, 100, 1, 0)).isEqualTo(new OutcomeForgotten());
-        assertThat(table.begin(1, 101, 1, 0)).as("the session goes on").isNull();
+        assertThat(table.begin(10, 0, 1, 1, 0)).isEqualTo(new Incremented(1));
+        assertThat(table.begin(1, 0, 1, 1, 0)).isEqualTo(new OutcomeForgotten());
+        assertThat(table.begin(1, 0, 100, 1, 0)).isEqualTo(new OutcomeForgotten());
+        assertThat(table.begin(1, 0, 101, 1, 0)).as("the session goes on").isNull();
         assertThat(table.size()).isEqualTo(10);
     }
 
@@ -252,12 +252,12 @@ class SessionTest {
         SessionTable table = new SessionTable(new SessionLimits(10, 1_000, 10_000, 1_000, 20_000));
         table.open(1, 0);
         for (int sequence = 1; sequence <= 5_000; sequence++) {
-            assertThat(table.begin(1, sequence, 1, 0)).isNull();
+            assertThat(table.begin(1, 0, sequence, 1, 0)).isNull();
             table.finish(1, sequence, new Incremented(sequence));
             assertThat(table.heapBytes()).isLessThanOrEqualTo(20_000);
         }
-        assertThat(table.begin(1, 1, 1, 0)).isEqualTo(new OutcomeForgotten());
-        assertThat(table.begin(1, 4_900, 1, 0)).isEqualTo(new Incremented(4_900));
+        assertThat(table.begin(1, 0, 1, 1, 0)).isEqualTo(new OutcomeForgotten());
+        assertThat(table.begin(1, 0, 4_900, 1, 0)).isEqualTo(new Incremented(4_900));
     }
 
     /**

@@ -26,12 +26,6 @@ public record CatalogView(
      */
     public record Spreading(Operation operation, long endedMillis) {}
 
-    /** Creates a view of a cluster in which no load is being spread. */
-    public CatalogView(
-            List<NodeState> nodes, List<ShardState> shards, List<RunningOperation> running, PlanSettings settings) {
-        this(nodes, shards, running, List.of(), settings, true);
-    }
-
     public CatalogView {
         nodes = List.copyOf(nodes);
         shards = List.copyOf(shards);
