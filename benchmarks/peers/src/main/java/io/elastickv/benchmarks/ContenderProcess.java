@@ -22,7 +22,9 @@ final class ContenderProcess implements AutoCloseable {
         child = ChildJvm.start(store.title, command, Redirect.INHERIT);
     }
 
-    /** Runs the operation {@code put} or {@code get} for both durations, and measures the second. */
+    /**
+     * Runs the operation {@code put} or {@code get} for {@code warmupMillis}, and then measures it for {@code millis}.
+     */
     Result measure(String operation, int inFlight, long warmupMillis, long millis) {
         String[] fields = child.ask(operation + " " + inFlight + " " + warmupMillis + " " + millis)
                 .split(" ");

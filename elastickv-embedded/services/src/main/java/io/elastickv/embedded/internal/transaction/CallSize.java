@@ -45,7 +45,7 @@ final class CallSize {
         this.declaredKeys = declaredKeys;
     }
 
-    /** Checks the keys that a caller has named in advance. */
+    /** Checks each key, and adds it to the size of the call. */
     void addChecked(Collection<Bytes> added) {
         for (Bytes key : added) {
             ApiMapping.checkKey(key);
