@@ -7,7 +7,6 @@ import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.ShardInfo;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.replica.ShardHost;
-import io.elastickv.embedded.internal.transport.SimulatedNetwork;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -62,7 +61,7 @@ public final class LocalCluster implements AutoCloseable {
     private final Builder settings;
     private final Path directory;
     private final boolean ownsDirectory;
-    private final SimulatedNetwork network = new SimulatedNetwork();
+    private final PartitionedNetwork network = new PartitionedNetwork();
     private final Set<Thread> earlierThreads = elastickvThreads();
     private final Map<String, AtomicLong> clockOffsets = new ConcurrentHashMap<>();
     private final List<ElastickvNode> clients = new ArrayList<>();

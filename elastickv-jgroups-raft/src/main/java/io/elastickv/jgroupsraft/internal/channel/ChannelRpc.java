@@ -3,7 +3,6 @@ package io.elastickv.jgroupsraft.internal.channel;
 import io.elastickv.embedded.internal.engine.BatchingRpc;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
-import io.elastickv.embedded.internal.transport.EncodedMessage;
 import io.elastickv.embedded.internal.transport.PendingCalls;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.RpcCallback;
@@ -288,30 +287,16 @@ public final class ChannelRpc implements BatchingRpc {
             for (byte[] part : parts) {
                 size += part.length;
             }
-            if (fits(size)) {
+            if (size > MAX_MESSAGE_BYTES) {
+                LOG.warn("node {}: a reply has {} bytes, which exceeds the size limit; the request fails", node, size);
+                send(Item.Reply.FAILED, NOTHING);
+            } else {
                 ByteBuffer payload = ByteBuffer.allocate((int) size);
                 for (byte[] part : parts) {
                     payload.put(part);
                 }
                 send(Item.Reply.OK, payload.flip());
             }
-        }
-
-        @Override
-        public void reply(EncodedMessage answer) {
-            if (fits(answer.size())) {
-                ByteBuffer payload = ByteBuffer.allocate(answer.size());
-                answer.writeTo(payload);
-                send(Item.Reply.OK, payload.flip());
-            }
-        }
-
-        private boolean fits(long size) {
-            if (size > MAX_MESSAGE_BYTES) {
-                LOG.warn("node {}: a reply has {} bytes, which exceeds the size limit; the request fails", node, size);
-                send(Item.Reply.FAILED, NOTHING);
-            }
-            return size <= MAX_MESSAGE_BYTES;
         }
 
         void send(int status, ByteBuffer payload) {

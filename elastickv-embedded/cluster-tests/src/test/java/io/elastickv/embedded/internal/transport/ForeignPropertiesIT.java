@@ -88,7 +88,6 @@ final class ForeignPropertiesIT {
         assertThat(one.channel.addressOf("n2")).isEqualTo(addresses.get(1));
         assertThat(two.channel.addressOf("n1")).isEqualTo(addresses.get(0));
         await().atMost(Duration.ofSeconds(20))
-                .until(() ->
-                        one.channel.view().size() == 2 && two.channel.view().size() == 2);
+                .until(() -> one.view().size() == 2 && two.view().size() == 2);
     }
 }

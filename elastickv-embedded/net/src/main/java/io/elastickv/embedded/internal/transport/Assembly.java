@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.transport;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,9 +43,7 @@ final class Assembly {
         }
         int length = part.remaining();
         if (buffer.length < filled + length) {
-            byte[] larger = new byte[Math.min(total, Math.max(filled + length, 2 * buffer.length))];
-            System.arraycopy(buffer, 0, larger, 0, filled);
-            buffer = larger;
+            buffer = Arrays.copyOf(buffer, Math.min(total, Math.max(filled + length, 2 * buffer.length)));
         }
         part.get(buffer, filled, length);
         filled += length;

@@ -12,7 +12,6 @@ import java.net.UnknownHostException;
 import java.nio.channels.UnresolvedAddressException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import org.jgroups.JChannel;
 import org.jgroups.PhysicalAddress;
@@ -90,13 +89,7 @@ public final class ClusterChannel implements NodeChannel, LinkContext {
         this.threads = new TransportThreads(config.nodeName());
         ChannelConfig.Timeouts timeouts = config.timeouts();
         this.wires = new Wires(this, links);
-        this.monitor = new LinkMonitor(
-                this,
-                links,
-                listener,
-                wires,
-                timeouts.pingIntervalMillis() * 1_000_000L,
-                timeouts.unreachableAfterMillis() * 1_000_000L);
+        this.monitor = new LinkMonitor(this, links, listener, wires, timeouts);
         this.views = new ViewTracker(this, links, listener);
         this.receiver = new FrameReceiver(config, listener, this, links, wires, monitor, rpc, sends);
         this.handshakes = new Handshakes(this::announcement, config.tls(), timeouts.connectTimeoutMillis());
@@ -239,11 +232,6 @@ public final class ClusterChannel implements NodeChannel, LinkContext {
         }
     }
 
-    /** Returns the names in the current JGroups view, including this node and storage-less members. */
-    public Set<String> view() {
-        return views.names();
-    }
-
     @Override
     public boolean isStorageless(String peer) {
         Link link = links.named(peer);
@@ -257,15 +245,6 @@ public final class ClusterChannel implements NodeChannel, LinkContext {
         }
         Link link = links.named(peer);
         return link == null ? null : link.peerAddress;
-    }
-
-    /**
-     * Returns the incarnation that a peer last reported, or {@link Long#MIN_VALUE} if it has reported none. The
-     * incarnation is a number that increases with every start of the peer.
-     */
-    public long incarnationOf(String peer) {
-        Link link = links.named(peer);
-        return link == null ? Long.MIN_VALUE : link.incarnation;
     }
 
     @Override
@@ -296,12 +275,6 @@ public final class ClusterChannel implements NodeChannel, LinkContext {
     @Override
     public long saturatedNanos() {
         return monitor.saturatedNanos();
-    }
-
-    /** Returns the number of bytes that are queued for a peer. */
-    public long outboxBytes(String peer) {
-        Link link = links.named(peer);
-        return link == null ? 0 : link.outbox.waitingBytes();
     }
 
     /** Returns the JGroups channel, or null before the start. */
@@ -387,6 +360,10 @@ public final class ClusterChannel implements NodeChannel, LinkContext {
         return monitor;
     }
 
+    LinkTable links() {
+        return links;
+    }
+
     @Override
     public long nanos() {
         return System.nanoTime() - origin;
@@ -440,14 +417,6 @@ public final class ClusterChannel implements NodeChannel, LinkContext {
         if (callbackWarnings.tryAcquire(nanos())) {
             log.warn("{}: a transport callback threw an exception; the transport continues", nodeName(), e);
         }
-    }
-
-    public int pendingCalls() {
-        int sum = 0;
-        for (Link link : links.all()) {
-            sum += link.pending.size();
-        }
-        return sum;
     }
 
     @Override

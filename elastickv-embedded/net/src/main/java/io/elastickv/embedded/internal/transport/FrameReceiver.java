@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * <p>The methods run on the connections' reader threads and on the event loops. Exceptions from handlers do not
  * propagate to those threads.
  */
-public final class FrameReceiver implements NodeTcp.Listener {
+public final class FrameReceiver {
     private static final Logger log = LoggerFactory.getLogger(FrameReceiver.class);
 
     private final LinkContext context;
@@ -82,8 +82,8 @@ public final class FrameReceiver implements NodeTcp.Listener {
         clusterId = new ClusterId(in.getLong(), in.getLong());
     }
 
-    @Override
-    public boolean accepts(IpAddress from) {
+    /** Returns whether the link filter allows a message received from the given address. */
+    boolean accepts(IpAddress from) {
         if (filter == LinkFilter.OPEN || context.tcp().isSelf(from)) {
             return true;
         }
@@ -91,16 +91,16 @@ public final class FrameReceiver implements NodeTcp.Listener {
         return link == null || context.mayHear(link);
     }
 
-    @Override
-    public void heard(IpAddress from) {
+    /** Called when a JGroups message has arrived from the given address. */
+    void heard(IpAddress from) {
         Link link = links.at(from);
         if (link != null) {
             link.heard();
         }
     }
 
-    @Override
-    public void sendJGroups(IpAddress to, byte[] data, int offset, int length) {
+    /** Queues a message that JGroups wants to send. Must not block. */
+    void sendJGroups(IpAddress to, byte[] data, int offset, int length) {
         Link link = links.to(to);
         if (link == null) {
             return;
@@ -112,21 +112,23 @@ public final class FrameReceiver implements NodeTcp.Listener {
         }
     }
 
-    @Override
-    public void greeted(PeerSocket socket) throws IOException {
+    /**
+     * Takes over a socket on which the peer has requested a connection for small messages (see {@link Wire}). The first
+     * bytes, which identify this kind of connection, have already been read.
+     */
+    void greeted(PeerSocket socket) throws IOException {
         wires.accept(socket);
     }
 
-    @Override
-    public void connectionClosed(IpAddress peer, Connection connection) {
+    void connectionClosed(IpAddress peer, Connection connection) {
         Link link = links.at(peer);
         if (link != null) {
             link.connectionClosed(connection);
         }
     }
 
-    @Override
-    public void frame(IpAddress from, byte[] bytes, int length) {
+    /** Handles a received frame. The bytes are valid only during this call. Must not throw. */
+    void frame(IpAddress from, byte[] bytes, int length) {
         try {
             Link link = links.to(from);
             if (link != null) {

@@ -119,25 +119,31 @@ final class Frames {
 
     static void putGroup(ByteBuffer out, int groupId, EncodedMessage m, int size) {
         out.put(GROUP).putInt(groupId).putInt(size);
-        putExactly(out, m, size);
+        putExactly(out, GROUP_HEADER_BYTES, m, size);
     }
 
     static void putRequest(ByteBuffer out, long id, int method, EncodedMessage m, int size) {
         out.put(REQUEST).putLong(id).putInt(method).putInt(size);
-        putExactly(out, m, size);
+        putExactly(out, REQUEST_HEADER_BYTES, m, size);
     }
 
     static void putResponse(ByteBuffer out, long id, long incarnation, byte status, EncodedMessage m, int size) {
         out.put(RESPONSE).putLong(id).putLong(incarnation).put(status).putInt(size);
-        putExactly(out, m, size);
+        putExactly(out, RESPONSE_HEADER_BYTES, m, size);
     }
 
-    private static void putExactly(ByteBuffer out, EncodedMessage m, int size) {
-        int end = out.position() + size;
-        m.writeTo(out);
-        if (out.position() != end) {
-            throw new IllegalStateException("a message announced " + size + " bytes and wrote "
-                    + (size + out.position() - end) + ": " + m.getClass().getName());
+    /** Writes the payload of an item. If that fails, the item's header is removed from the buffer as well. */
+    private static void putExactly(ByteBuffer out, int headerBytes, EncodedMessage m, int size) {
+        int start = out.position();
+        try {
+            m.writeTo(out);
+            if (out.position() - start != size) {
+                throw new IllegalStateException("a message announced " + size + " bytes and wrote "
+                        + (out.position() - start) + ": " + m.getClass().getName());
+            }
+        } catch (RuntimeException e) {
+            out.position(start - headerBytes);
+            throw e;
         }
     }
 
@@ -210,65 +216,21 @@ final class Frames {
      */
     static boolean readItems(ByteBuffer in, Items sink) {
         while (in.hasRemaining()) {
-            int left = in.remaining();
+            if (isTruncated(in)) {
+                return false;
+            }
             switch (in.get()) {
-                case GROUP -> {
-                    if (left < GROUP_HEADER_BYTES) {
-                        return false;
-                    }
-                    int group = in.getInt();
-                    ByteBuffer payload = payload(in);
-                    if (payload == null) {
-                        return false;
-                    }
-                    sink.group(group, payload);
-                }
-                case REQUEST -> {
-                    if (left < REQUEST_HEADER_BYTES) {
-                        return false;
-                    }
-                    long id = in.getLong();
-                    int method = in.getInt();
-                    ByteBuffer payload = payload(in);
-                    if (payload == null) {
-                        return false;
-                    }
-                    sink.request(id, method, payload);
-                }
-                case RESPONSE -> {
-                    if (left < RESPONSE_HEADER_BYTES) {
-                        return false;
-                    }
-                    long id = in.getLong();
-                    long incarnation = in.getLong();
-                    byte status = in.get();
-                    ByteBuffer payload = payload(in);
-                    if (payload == null) {
-                        return false;
-                    }
-                    sink.response(id, incarnation, status, payload);
-                }
-                case PING -> {
-                    if (left < PING_BYTES) {
-                        return false;
-                    }
-                    sink.ping(in.getLong());
-                }
-                case PONG -> {
-                    if (left < PING_BYTES) {
-                        return false;
-                    }
-                    sink.pong(in.getLong());
-                }
+                case GROUP -> sink.group(in.getInt(), payload(in));
+                case REQUEST -> sink.request(in.getLong(), in.getInt(), payload(in));
+                case RESPONSE -> sink.response(in.getLong(), in.getLong(), in.get(), payload(in));
+                case PING -> sink.ping(in.getLong());
+                case PONG -> sink.pong(in.getLong());
                 case CHUNK -> {
-                    if (left < CHUNK_HEADER_BYTES) {
-                        return false;
-                    }
                     int transfer = in.getInt();
                     int total = in.getInt();
                     int offset = in.getInt();
                     ByteBuffer part = payload(in);
-                    if (part == null || offset < 0 || total < 0 || offset > total - part.remaining()) {
+                    if (offset < 0 || total < 0 || offset > total - part.remaining()) {
                         return false;
                     }
                     sink.chunk(transfer, total, offset, part);
@@ -282,11 +244,27 @@ final class Frames {
         return true;
     }
 
-    private static @Nullable ByteBuffer payload(ByteBuffer in) {
+    /** Returns whether the item at the buffer's position does not end within the buffer. */
+    private static boolean isTruncated(ByteBuffer in) {
+        return switch (in.get(in.position())) {
+            case GROUP -> lacksPayload(in, GROUP_HEADER_BYTES);
+            case REQUEST -> lacksPayload(in, REQUEST_HEADER_BYTES);
+            case RESPONSE -> lacksPayload(in, RESPONSE_HEADER_BYTES);
+            case CHUNK -> lacksPayload(in, CHUNK_HEADER_BYTES);
+            case PING, PONG -> in.remaining() < PING_BYTES;
+            default -> false;
+        };
+    }
+
+    /** Checks the length of a payload, which is the last field of the item's header. */
+    private static boolean lacksPayload(ByteBuffer in, int headerBytes) {
+        int length = in.remaining() < headerBytes ? -1 : in.getInt(in.position() + headerBytes - Integer.BYTES);
+        return length < 0 || length > in.remaining() - headerBytes;
+    }
+
+    private static ByteBuffer payload(ByteBuffer in) {
         int length = in.getInt();
-        if (length < 0 || length > in.remaining()) {
-            return null;
-        }
+
         ByteBuffer payload = in.slice(in.position(), length);
         in.position(in.position() + length);
         return payload;

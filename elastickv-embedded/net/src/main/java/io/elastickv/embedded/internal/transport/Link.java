@@ -539,9 +539,7 @@ public final class Link {
         takeFramesBack(Long.MAX_VALUE);
         long pauseNanos = e instanceof HandshakeRefusedException ? REFUSED_PAUSE_NANOS : context.reconnectDelayNanos();
         closedUntilNanos = context.nanos() + pauseNanos;
-        if (log.isDebugEnabled()) {
-            log.debug("{}: cannot connect to {}: {}", context.nodeName(), this, e.toString());
-        }
+        log.debug("{}: cannot connect to {}: {}", context.nodeName(), this, e.toString());
         fail(outbox.dropAll(), true);
         if (e instanceof ConnectException
                 && e.getMessage() != null
@@ -554,9 +552,7 @@ public final class Link {
 
     private void writeFailed(@Nullable Transfer transfer, Exception e) {
         connection = null;
-        if (log.isDebugEnabled()) {
-            log.debug("{}: lost the connection to {}: {}", context.nodeName(), this, e.toString());
-        }
+        log.debug("{}: lost the connection to {}: {}", context.nodeName(), this, e.toString());
         if (transfer != null && !transfer.done()) {
             Call call = transfer.call;
             if (call == null || call.frame != 0) {
@@ -583,8 +579,7 @@ public final class Link {
             failSent();
             if (reachable) {
                 // Check immediately whether the peer's process is still alive.
-                outbox.addStamp(Frames.PING, context.nanos());
-                signal();
+                greet();
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.transport;
 
+import io.elastickv.embedded.internal.transport.ChannelConfig.Timeouts;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
@@ -72,19 +73,13 @@ public final class LinkMonitor {
         }
     }
 
-    LinkMonitor(
-            LinkContext context,
-            LinkTable links,
-            ChannelListener listener,
-            Wires wires,
-            long pingNanos,
-            long unreachableNanos) {
+    LinkMonitor(LinkContext context, LinkTable links, ChannelListener listener, Wires wires, Timeouts timeouts) {
         this.wires = wires;
         this.context = context;
         this.links = links;
         this.listener = listener;
-        this.pingNanos = pingNanos;
-        this.unreachableNanos = unreachableNanos;
+        this.pingNanos = timeouts.pingIntervalMillis() * 1_000_000L;
+        this.unreachableNanos = timeouts.unreachableAfterMillis() * 1_000_000L;
         this.thread = context.thread("monitor", this::run);
     }
 

@@ -41,11 +41,6 @@ public final class NodeRpc implements NodeChannel.AddressedRpc {
         }
     }
 
-    /** Removes the handler for an RPC method. Later requests fail with {@link RpcFailure#NOT_SENT}. */
-    public void unregister(int method) {
-        handlers.remove(method);
-    }
-
     /**
      * Sends a request to the node with the given name. The payload is copied before this method returns.
      *
@@ -165,11 +160,6 @@ public final class NodeRpc implements NodeChannel.AddressedRpc {
             }
         }
 
-        @Override
-        public void reply(EncodedMessage answer) {
-            send(Frames.STATUS_OK, answer);
-        }
-
         void send(byte status, EncodedMessage m) {
             if (!compareAndSet(false, true)) {
                 return;
@@ -194,12 +184,8 @@ public final class NodeRpc implements NodeChannel.AddressedRpc {
         }
     }
 
-    private static final class Parts implements EncodedMessage {
-        private final byte[][] parts;
-
-        Parts(byte[][] parts) {
-            this.parts = parts;
-        }
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record Parts(byte[][] parts) implements EncodedMessage {
 
         @Override
         public int size() {

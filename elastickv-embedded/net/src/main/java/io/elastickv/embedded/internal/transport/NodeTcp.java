@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>On the same port, a peer can open a second connection for small messages, which an event loop reads and writes
  *       directly; see {@link Wire}.
  *   <li>A received message that starts with {@link Frames#MAGIC} is a frame. The connection's reader thread passes it
- *       directly to the listener, bypassing JGroups' protocol stack.
+ *       directly to the {@link FrameReceiver}, bypassing JGroups' protocol stack.
  *   <li>No JGroups thread writes to a socket. JGroups' messages go through the peer's send queue, like Elastickv's own
  *       messages. A peer that has stopped reading therefore blocks only the sender thread for that peer. In the
  *       standard transport, one such peer delays the heartbeats to all members, because the calling thread writes a
@@ -46,7 +46,7 @@ public final class NodeTcp extends TCP {
      */
     private static final int MAX_JGROUPS_MESSAGE_BYTES = 8 << 20;
 
-    private final Listener listening;
+    private final FrameReceiver frames;
     private final Handshakes handshakes;
 
     /**
@@ -57,32 +57,9 @@ public final class NodeTcp extends TCP {
 
     private final ThreadLocal<byte[]> readBuffers = ThreadLocal.withInitial(() -> new byte[16 << 10]);
 
-    /** Receives the traffic and the events of this transport. */
-    public interface Listener {
-        /** Handles a received frame. The bytes are valid only during this call. Must not throw. */
-        void frame(IpAddress from, byte[] bytes, int length);
-
-        /** Queues a message that JGroups wants to send. Must not block. */
-        void sendJGroups(IpAddress to, byte[] data, int offset, int length);
-
-        /** Called when a JGroups message has arrived from the given address. */
-        void heard(IpAddress from);
-
-        /** Returns whether the link filter allows a message received from the given address. */
-        boolean accepts(IpAddress from);
-
-        void connectionClosed(IpAddress peer, Connection connection);
-
-        /**
-         * Takes over a socket on which the peer has requested a connection for small messages (see {@link Wire}). The
-         * first bytes, which identify this kind of connection, have already been read.
-         */
-        void greeted(PeerSocket socket) throws IOException;
-    }
-
-    public NodeTcp(Listener listener, Handshakes handshakes) {
+    public NodeTcp(FrameReceiver frames, Handshakes handshakes) {
         this.handshakes = handshakes;
-        this.listening = listener;
+        this.frames = frames;
     }
 
     @Override
@@ -110,7 +87,7 @@ public final class NodeTcp extends TCP {
             PeerSocket accepted = handshakes.accept(socket);
             byte[] first = accepted.in().readNBytes(Wires.GREETING_BYTES);
             if (Wires.isGreeting(first)) {
-                listening.greeted(accepted);
+                frames.greeted(accepted);
                 return;
             }
             Connection connection = PeerConnection.incoming(accepted, server, first);
@@ -208,7 +185,7 @@ public final class NodeTcp extends TCP {
 
     /** Delivers a frame to the local node. */
     void loopback(byte[] data, int length) {
-        listening.frame((IpAddress) srv.localAddress(), data, length);
+        frames.frame((IpAddress) srv.localAddress(), data, length);
     }
 
     private void drop(IpAddress peer, Connection connection) {
@@ -240,7 +217,7 @@ public final class NodeTcp extends TCP {
     @Override
     public void send(Address dest, byte[] data, int offset, int length) throws Exception {
         if (dest instanceof IpAddress to) {
-            listening.sendJGroups(to, data, offset, length);
+            frames.sendJGroups(to, data, offset, length);
         }
     }
 
@@ -296,7 +273,7 @@ public final class NodeTcp extends TCP {
         super.connectionClosed(conn);
         if (conn.peerAddress() instanceof IpAddress peer) {
             drop(peer, conn);
-            listening.connectionClosed(peer, conn);
+            frames.connectionClosed(peer, conn);
         }
     }
 
@@ -339,13 +316,13 @@ public final class NodeTcp extends TCP {
     }
 
     private void dispatch(Address sender, byte[] data, int offset, int length, boolean ours) {
-        if (!(sender instanceof IpAddress from) || !listening.accepts(from)) {
+        if (!(sender instanceof IpAddress from) || !frames.accepts(from)) {
             return;
         }
         if (ours) {
-            listening.frame(from, data, length);
+            frames.frame(from, data, length);
         } else {
-            listening.heard(from);
+            frames.heard(from);
             super.receive(sender, data, offset, length);
         }
     }

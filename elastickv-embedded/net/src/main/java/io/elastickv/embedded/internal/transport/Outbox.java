@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -136,13 +137,7 @@ public final class Outbox {
             if (frame == null) {
                 return false;
             }
-            int start = frame.buffer.position();
-            try {
-                Frames.putGroup(frame.buffer, groupId, m, size);
-            } catch (RuntimeException e) {
-                frame.buffer.position(start);
-                throw e;
-            }
+            Frames.putGroup(frame.buffer, groupId, m, size);
             bytes += itemBytes;
             return true;
         }
@@ -159,13 +154,7 @@ public final class Outbox {
             if (frame == null) {
                 return false;
             }
-            int start = frame.buffer.position();
-            try {
-                Frames.putRequest(frame.buffer, call.id, method, m, size);
-            } catch (RuntimeException e) {
-                frame.buffer.position(start);
-                throw e;
-            }
+            Frames.putRequest(frame.buffer, call.id, method, m, size);
             call.frame = frame.number;
             bytes += itemBytes;
             return true;
@@ -183,13 +172,7 @@ public final class Outbox {
             if (frame == null) {
                 return false;
             }
-            int start = frame.buffer.position();
-            try {
-                Frames.putResponse(frame.buffer, id, incarnation, status, m, size);
-            } catch (RuntimeException e) {
-                frame.buffer.position(start);
-                throw e;
-            }
+            Frames.putResponse(frame.buffer, id, incarnation, status, m, size);
             bytes += itemBytes;
             return true;
         }
@@ -219,9 +202,7 @@ public final class Outbox {
         if (jgroupsBytes + length > MAX_JGROUPS_BYTES && !jgroups.isEmpty()) {
             return false;
         }
-        byte[] copy = new byte[length];
-        System.arraycopy(data, offset, copy, 0, length);
-        jgroups.add(copy);
+        jgroups.add(Arrays.copyOfRange(data, offset, offset + length));
         jgroupsBytes += length;
         return true;
     }

@@ -114,13 +114,8 @@ public final class PendingCalls {
     }
 
     /** Removes and returns the RPCs whose deadline is at or before {@code nowNanos}. */
-    public List<Call> expire(long nowNanos) {
-        synchronized (this) {
-            if (earliest > nowNanos) {
-                return List.of();
-            }
-            return removeIf(call -> call.deadlineNanos <= nowNanos);
-        }
+    public synchronized List<Call> expire(long nowNanos) {
+        return earliest > nowNanos ? List.of() : removeIf(call -> call.deadlineNanos <= nowNanos);
     }
 
     /**

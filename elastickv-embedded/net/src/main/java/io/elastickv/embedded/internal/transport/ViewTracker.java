@@ -33,10 +33,6 @@ public final class ViewTracker implements Receiver {
         this.listener = listener;
     }
 
-    Set<String> names() {
-        return view;
-    }
-
     /** Returns whether every reachable node is in the view. */
     boolean isComplete() {
         for (Map.Entry<String, Link> peer : links.names()) {

@@ -139,7 +139,7 @@ class ClusterChannelTest {
         long connected = System.nanoTime();
         await().atMost(Duration.ofSeconds(15)).untilAsserted(() -> {
             for (TestNode node : nodes) {
-                assertThat(node.channel.view()).isEqualTo(Set.of("n1", "n2", "n3"));
+                assertThat(node.view()).isEqualTo(Set.of("n1", "n2", "n3"));
             }
         });
         System.out.printf(
@@ -222,7 +222,7 @@ class ClusterChannelTest {
         await().atMost(Duration.ofSeconds(20))
                 .untilAsserted(() -> assertThat(order).containsExactly(2L, 1L));
         assertThat(nodes.get(0).call("n2", ECHO, large)).isEqualTo(large);
-        assertThat(nodes.get(0).channel.outboxBytes("n2")).isLessThan(1000);
+        assertThat(nodes.get(0).outboxBytes("n2")).isLessThan(1000);
     }
 
     /**
@@ -236,8 +236,6 @@ class ClusterChannelTest {
         assertThatThrownBy(() -> rpc.register(ECHO, (from, payload, responder) -> {}))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("already has a handler");
-        rpc.unregister(ECHO);
-        rpc.register(ECHO, (from, payload, responder) -> {});
     }
 
     @Test
@@ -273,7 +271,7 @@ class ClusterChannelTest {
         assertThat(failureOf(nodes.get(0).callAsync("n2", 2, new byte[1], TimeUnit.MILLISECONDS.toNanos(60))))
                 .isEqualTo(RpcFailure.NO_ANSWER);
         assertThat(System.nanoTime() - start).isGreaterThanOrEqualTo(TimeUnit.MILLISECONDS.toNanos(60));
-        assertThat(nodes.get(0).channel.pendingCalls()).isZero();
+        assertThat(nodes.get(0).pendingCalls()).isZero();
     }
 
     @Test
@@ -281,8 +279,7 @@ class ClusterChannelTest {
         startCluster(2);
         nodes.get(1).channel.rpc().register(2, (from, payload, responder) -> {});
         CompletableFuture<byte[]> call = nodes.get(0).callAsync("n2", 2, new byte[1], TestNode.NEVER.toNanos());
-        await().untilAsserted(
-                        () -> assertThat(nodes.get(0).channel.pendingCalls()).isOne());
+        await().untilAsserted(() -> assertThat(nodes.get(0).pendingCalls()).isOne());
         nodes.get(1).close();
         assertThat(failureOf(call)).isEqualTo(RpcFailure.NO_ANSWER);
         await().untilAsserted(() -> assertThat(nodes.get(0).reachability).containsExactly("+n2", "-n2"));
@@ -336,8 +333,8 @@ class ClusterChannelTest {
         await().untilAsserted(() -> assertThat(one.reachability).containsExactly("+n2", "-n2", "+n2"));
         assertThat(one.call("n2", ECHO, new byte[] {1})).isEqualTo(new byte[] {1});
         await().atMost(Duration.ofSeconds(15)).untilAsserted(() -> {
-            assertThat(one.channel.view()).isEqualTo(Set.of("n1", "n2"));
-            assertThat(again.channel.view()).isEqualTo(Set.of("n1", "n2"));
+            assertThat(one.view()).isEqualTo(Set.of("n1", "n2"));
+            assertThat(again.view()).isEqualTo(Set.of("n1", "n2"));
         });
     }
 
@@ -348,7 +345,7 @@ class ClusterChannelTest {
         ChannelConfig.Timeouts timeouts =
                 new ChannelConfig.Timeouts(200, 1_000, 1_000, 100, joinTimeoutMillis, 200, 300, 1_000, 1_000, 4_000);
         TestNode one = start(TestNode.config("n1", addresses.get(0), addresses).timeouts(timeouts));
-        await().untilAsserted(() -> assertThat(one.channel.view()).isEqualTo(Set.of("n1")));
+        await().untilAsserted(() -> assertThat(one.view()).isEqualTo(Set.of("n1")));
     }
 
     /**
@@ -378,12 +375,12 @@ class ClusterChannelTest {
         });
         assertThat(nodes.get(0).channel.isConnected("n2")).isTrue();
         await().atMost(Duration.ofSeconds(20))
-                .untilAsserted(() -> assertThat(nodes.get(0).channel.view()).isEqualTo(Set.of("n1", "n2")));
+                .untilAsserted(() -> assertThat(nodes.get(0).view()).isEqualTo(Set.of("n1", "n2")));
         network.heal();
         awaitConnected(nodes);
         assertThat(nodes.get(2).call("n1", ECHO, new byte[] {1})).isEqualTo(new byte[] {1});
         await().atMost(Duration.ofSeconds(20))
-                .untilAsserted(() -> assertThat(nodes.get(2).channel.view()).isEqualTo(Set.of("n1", "n2", "n3")));
+                .untilAsserted(() -> assertThat(nodes.get(2).view()).isEqualTo(Set.of("n1", "n2", "n3")));
     }
 
     @Test
@@ -396,8 +393,8 @@ class ClusterChannelTest {
         awaitConnected(nodes);
         network.partition("n2");
         await().atMost(Duration.ofSeconds(20))
-                .until(() -> one.channel.view().size() == 1
-                        && two.channel.view().size() == 1
+                .until(() -> one.view().size() == 1
+                        && two.view().size() == 1
                         && !one.channel.isConnected("n2")
                         && !two.channel.isConnected("n1"));
         network.heal();
@@ -443,8 +440,8 @@ class ClusterChannelTest {
         TestNode two = start(TestNode.config("n2", addresses.get(1), List.of()));
         one.channel.learnPeer("n2", addresses.get(1));
         await().atMost(Duration.ofSeconds(15)).untilAsserted(() -> {
-            assertThat(one.channel.view()).isEqualTo(Set.of("n1", "n2"));
-            assertThat(two.channel.view()).isEqualTo(Set.of("n1", "n2"));
+            assertThat(one.view()).isEqualTo(Set.of("n1", "n2"));
+            assertThat(two.view()).isEqualTo(Set.of("n1", "n2"));
         });
     }
 
@@ -455,8 +452,7 @@ class ClusterChannelTest {
         TestNode second = start(TestNode.config("n2", addresses.get(1), addresses.subList(0, 1)));
         awaitConnected(List.of(first, second));
         await().atMost(Duration.ofSeconds(30))
-                .until(() -> first.channel.view().size() == 2
-                        && second.channel.view().size() == 2);
+                .until(() -> first.view().size() == 2 && second.view().size() == 2);
         // If a node's search for the JGroups coordinator times out, the node creates a JGroups view that contains only
         // itself.
         var patient = new ChannelConfig.Timeouts(200, 5_000, 5_000, 100, 8_000, 200, 300, 1_000, 1_000, 4_000);
@@ -472,7 +468,7 @@ class ClusterChannelTest {
         TestNode one = start(TestNode.config("n1", addresses.get(0), addresses).timeouts(quick(1_000)));
         start(TestNode.config("n2", addresses.get(1), addresses).timeouts(quick(1_000)));
         await().atMost(Duration.ofSeconds(15))
-                .untilAsserted(() -> assertThat(one.channel.view()).isEqualTo(Set.of("n1", "n2")));
+                .untilAsserted(() -> assertThat(one.view()).isEqualTo(Set.of("n1", "n2")));
         JChannel channel = Objects.requireNonNull(one.channel.jgroups());
         Address other = channel.getView().getMembers().stream()
                 .filter(member -> !member.equals(channel.getAddress()))
@@ -484,10 +480,10 @@ class ClusterChannelTest {
         assertThat(unicast.printConnections()).contains("n2");
         await().atMost(Duration.ofSeconds(10))
                 .untilAsserted(() -> assertThat(unicast.printConnections()).doesNotContain("n2"));
-        assertThat(one.channel.view()).isEqualTo(Set.of("n1"));
+        assertThat(one.view()).isEqualTo(Set.of("n1"));
         network.heal();
         await().atMost(Duration.ofSeconds(15))
-                .untilAsserted(() -> assertThat(one.channel.view()).isEqualTo(Set.of("n1", "n2")));
+                .untilAsserted(() -> assertThat(one.view()).isEqualTo(Set.of("n1", "n2")));
     }
 
     @Test
@@ -502,7 +498,7 @@ class ClusterChannelTest {
             startCluster(3); // The nodes start concurrently, so each begins with a view of its own.
             await().atMost(Duration.ofSeconds(15)).untilAsserted(() -> {
                 for (TestNode node : nodes) {
-                    assertThat(node.channel.view()).isEqualTo(Set.of("n1", "n2", "n3"));
+                    assertThat(node.view()).isEqualTo(Set.of("n1", "n2", "n3"));
                 }
             });
             PeerAddress seed = nodes.get(0).channel.localAddress();
@@ -623,7 +619,7 @@ class ClusterChannelTest {
         assertThat(twice.get()).isZero();
         assertThat(answered.get()).isPositive();
         for (TestNode node : nodes) {
-            assertThat(node.channel.pendingCalls()).isZero();
+            assertThat(node.pendingCalls()).isZero();
             assertThat(node.channel.stats().callbackFailures.sum()).isZero();
         }
         awaitConnected(nodes);
@@ -674,7 +670,7 @@ class ClusterChannelTest {
         nodes.get(1).channel.rpc().register(2, (from, payload, responder) -> {});
         CompletableFuture<byte[]> call = nodes.get(0).callAsync("n2", 2, new byte[1], seconds(1));
         java.nio.ByteBuffer out = java.nio.ByteBuffer.allocate(2000);
-        long peer = nodes.get(0).channel.incarnationOf("n2");
+        long peer = nodes.get(0).incarnationOf("n2");
         out.put(Frames.encodeHeader(new byte[16], Frames.nameBytes("n2"), peer, false));
         for (long id = 0; id < 10; id++) {
             Frames.putResponse(out, id, 12345, Frames.STATUS_OK, EncodedMessage.of(new byte[1]), 1);

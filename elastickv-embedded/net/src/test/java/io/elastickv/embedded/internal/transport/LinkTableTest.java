@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 final class LinkTableTest {
 
-    private final NodeTcp tcp = new NodeTcp(unused(NodeTcp.Listener.class), null);
+    private final NodeTcp tcp = new NodeTcp(null, null);
 
     private final LinkContext context = (LinkContext) Proxy.newProxyInstance(
             LinkContext.class.getClassLoader(),
@@ -23,12 +23,6 @@ final class LinkTableTest {
                 case "thread" -> new Thread(() -> {}); // sends nothing
                 default -> throw new UnsupportedOperationException(method.toString());
             });
-
-    private static <T> T unused(Class<T> type) {
-        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, a) -> {
-            throw new UnsupportedOperationException(method.toString());
-        }));
-    }
 
     /** The operating system reuses one client's port for another client, which then leaves without sending a frame. */
     @Test

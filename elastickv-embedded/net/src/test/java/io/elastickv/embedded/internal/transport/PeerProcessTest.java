@@ -38,7 +38,7 @@ class PeerProcessTest {
         b = PeerProcess.start("b", addresses.get(1), addresses);
         c = PeerProcess.start("c", addresses.get(2), addresses);
         quickly().until(() -> node.channel.isConnected("b") && node.channel.isConnected("c"));
-        quickly().until(() -> node.channel.view().equals(Set.of("a", "b", "c")));
+        quickly().until(() -> node.view().equals(Set.of("a", "b", "c")));
     }
 
     @AfterEach
@@ -55,11 +55,11 @@ class PeerProcessTest {
         b.process.destroyForcibly();
         quickly().until(() -> node.reachability.contains("-b"));
         assertThat(node.channel.isConnected("b")).isFalse();
-        quickly().until(() -> node.channel.view().equals(Set.of("a", "c")));
+        quickly().until(() -> node.view().equals(Set.of("a", "c")));
         assertThat(node.reachability).doesNotContain("-c");
         b = PeerProcess.start("b", addresses.get(1), addresses);
         quickly().until(() -> node.channel.isConnected("b"));
-        quickly().until(() -> node.channel.view().equals(Set.of("a", "b", "c")));
+        quickly().until(() -> node.view().equals(Set.of("a", "b", "c")));
         assertThat(node.call("b", ECHO, new byte[] {3})).isEqualTo(new byte[] {3});
     }
 
@@ -70,7 +70,7 @@ class PeerProcessTest {
         Signals.pause(b.process);
         overfillOutboxOfB();
         assertThat(node.channel.stats().messagesDropped.sum()).isPositive();
-        assertThat(node.channel.outboxBytes("b")).isLessThanOrEqualTo(35 << 20);
+        assertThat(node.outboxBytes("b")).isLessThanOrEqualTo(35 << 20);
         for (int i = 0; i < 200; i++) {
             assertThat(node.call("c", ECHO, new byte[] {1})).hasSize(1);
         }
@@ -90,7 +90,7 @@ class PeerProcessTest {
         overfillOutboxOfB();
         quickly().until(() -> !node.channel.isConnected("b"));
         quickly().until(waiting::isCompletedExceptionally);
-        quickly().until(() -> node.channel.view().equals(Set.of("a", "c")));
+        quickly().until(() -> node.view().equals(Set.of("a", "c")));
 
         // The paused peer b must not disturb calls to the healthy peer c. Keep calling c until the node replaces its
         // connection to b, which happens once b has been silent for three times the timeout. One timeout has already
@@ -106,7 +106,7 @@ class PeerProcessTest {
                 .ignoreExceptions()
                 .untilAsserted(
                         () -> assertThat(node.call("b", ECHO, new byte[] {5})).isEqualTo(new byte[] {5}));
-        quickly().until(() -> node.channel.view().equals(Set.of("a", "b", "c")));
+        quickly().until(() -> node.view().equals(Set.of("a", "b", "c")));
         assertThat(node.reachability).doesNotContain("-c");
     }
 

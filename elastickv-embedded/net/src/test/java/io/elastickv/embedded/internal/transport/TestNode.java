@@ -41,6 +41,8 @@ public final class TestNode implements ChannelListener, AutoCloseable {
     /** Serves the fast connections. Null for a node without fast connections, like a node of release 0.0.1. */
     private final LoopThread loop;
 
+    private volatile Set<String> view = Set.of();
+
     public TestNode(ChannelConfig config) {
         this(config, true);
     }
@@ -94,6 +96,26 @@ public final class TestNode implements ChannelListener, AutoCloseable {
         return FreePorts.choose(count).stream()
                 .map(port -> new PeerAddress("127.0.0.1", port))
                 .toList();
+    }
+
+    /** Returns the names of the members of the latest JGroups view. */
+    public Set<String> view() {
+        return view;
+    }
+
+    long incarnationOf(String peer) {
+        return channel.links().named(peer).incarnation;
+    }
+
+    long outboxBytes(String peer) {
+        Link link = channel.links().named(peer);
+        return link == null ? 0 : link.outbox.waitingBytes();
+    }
+
+    int pendingCalls() {
+        return channel.links().all().stream()
+                .mapToInt(link -> link.pending.size())
+                .sum();
     }
 
     public byte[] call(String peer, int method, byte[] payload) throws Exception {
@@ -151,6 +173,7 @@ public final class TestNode implements ChannelListener, AutoCloseable {
     @Override
     public void viewChanged(Set<String> joined, Set<String> left, Set<String> members) {
         views.add("+" + joined + " -" + left);
+        view = members;
     }
 
     @Override

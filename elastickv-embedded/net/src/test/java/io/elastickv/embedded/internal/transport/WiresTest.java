@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 final class WiresTest {
 
     private final AtomicInteger attempts = new AtomicInteger();
-    private final NodeTcp tcp = new NodeTcp(proxy(NodeTcp.Listener.class, name -> null), null);
+    private final NodeTcp tcp = new NodeTcp(null, null);
 
     private final LinkContext context = proxy(LinkContext.class, name -> switch (name) {
         case "nodeName" -> "n1";

@@ -1,9 +1,7 @@
 package io.elastickv.embedded.internal.node.control;
 
 import io.elastickv.embedded.internal.codec.ByteWriter;
-import io.elastickv.embedded.internal.transport.EncodedMessage;
 import io.elastickv.embedded.internal.transport.Responder;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -14,18 +12,6 @@ final class Responders {
 
     /** Returns a responder that completes {@code future} with the response. */
     static Responder to(CompletableFuture<byte[]> future) {
-        return new Responder() {
-            @Override
-            public void reply(byte[]... parts) {
-                future.complete(ByteWriter.encode(out -> out.putEach(List.of(parts), out::putRaw)));
-            }
-
-            @Override
-            public void reply(EncodedMessage answer) {
-                ByteBuffer bytes = ByteBuffer.allocate(answer.size());
-                answer.writeTo(bytes);
-                future.complete(bytes.array());
-            }
-        };
+        return parts -> future.complete(ByteWriter.encode(out -> out.putEach(List.of(parts), out::putRaw)));
     }
 }
