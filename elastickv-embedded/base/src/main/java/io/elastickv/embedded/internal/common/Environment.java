@@ -160,4 +160,20 @@ public class Environment {
             return thread;
         };
     }
+
+    /** Waits at most {@code millis} for a thread to end. An interrupt does not end the wait, but is preserved. */
+    public static void joinUninterruptibly(Thread thread, long millis) {
+        boolean interrupted = false;
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+        while (thread.isAlive() && System.nanoTime() - deadline < 0) {
+            try {
+                thread.join(100);
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
 }

@@ -9,7 +9,6 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.zip.CRC32C;
 
 /**
  * Defines the two kinds of keys that a shard treats specially (ADR 0029). Map keys hold the entries of distributed
@@ -110,7 +109,7 @@ public final class ReservedKeys {
     public static boolean isSystem(byte[] key) {
         return startsWith(key, SYSTEM)
                 && key.length >= NAME_OFFSET + Integer.BYTES
-                && ByteBuffer.wrap(key).getInt(key.length - Integer.BYTES) == checksum(key);
+                && ByteBuffer.wrap(key).getInt(key.length - Integer.BYTES) == HiddenKeys.checksum(key);
     }
 
     /**
@@ -144,12 +143,6 @@ public final class ReservedKeys {
         byte kind = bytes[offset + SYSTEM.length];
         return (kind == FEED || kind == CHANGE || kind == HISTORY_LIMITS)
                 && isSystem(Arrays.copyOfRange(bytes, offset, offset + length));
-    }
-
-    private static int checksum(byte[] key) {
-        CRC32C crc = new CRC32C();
-        crc.update(key, 0, key.length - Integer.BYTES);
-        return (int) crc.getValue();
     }
 
     public static byte[] systemPrefix(byte kind) {

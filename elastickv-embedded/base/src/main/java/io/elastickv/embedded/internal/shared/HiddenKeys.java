@@ -147,7 +147,8 @@ public final class HiddenKeys {
         return UnsafeBytes.wrap(Arrays.copyOf(key, key.length - Integer.BYTES));
     }
 
-    private static int checksum(byte[] key) {
+    /** Returns the checksum that belongs in the last four bytes of a hidden key or a system key. */
+    public static int checksum(byte[] key) {
         CRC32C crc = new CRC32C();
         crc.update(key, 0, key.length - Integer.BYTES);
         return (int) crc.getValue();

@@ -29,11 +29,7 @@ final class EntryReader {
         log.read(fromIndex, toIndex, maxEntries, maxBytes, new LogReadCallback() {
             @Override
             public void entries(List<LogEntry> entries) {
-                group.loop().executeUnlessEnded(() -> {
-                    if (group.serves()) {
-                        group.guarded(() -> consumer.accept(entries));
-                    }
-                });
+                group.loop().executeUnlessEnded(() -> group.guarded(() -> consumer.accept(entries)));
             }
 
             @Override

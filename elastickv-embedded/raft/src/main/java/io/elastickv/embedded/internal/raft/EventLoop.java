@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft;
 
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import java.lang.management.ManagementFactory;
@@ -493,21 +494,10 @@ public final class EventLoop implements Executor, AutoCloseable {
         if (Thread.currentThread() == thread || !thread.isAlive()) {
             return;
         }
-        boolean interrupted = false;
-        long deadline = System.nanoTime() + 5_000_000_000L;
-        while (thread.isAlive() && System.nanoTime() - deadline < 0) {
-            try {
-                thread.join(100);
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
+        Environment.joinUninterruptibly(thread, 5_000);
         if (thread.isAlive()) {
             LOG.warn(
                     "event loop {} did not stop within 5 s; a thread dump shows where it is blocked", thread.getName());
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
         }
     }
 

@@ -97,9 +97,7 @@ public final class Leadership {
      */
     public boolean outlive(Pair pair) {
         boolean[] started = {false};
-        if (group.serves()) {
-            group.guarded(() -> started[0] = core.outlive(pair));
-        }
+        group.guarded(() -> started[0] = core.outlive(pair));
         return started[0];
     }
 
@@ -121,9 +119,7 @@ public final class Leadership {
      * group, because each campaign begins with a pre-vote.
      */
     public void campaign() {
-        if (group.serves()) {
-            group.guarded(() -> preference.campaign(group.loop().nowNanos()));
-        }
+        group.guarded(() -> preference.campaign(group.loop().nowNanos()));
     }
 
     /**
@@ -152,9 +148,7 @@ public final class Leadership {
      * exist.
      */
     public void announceAfterSplit() {
-        if (group.serves()) {
-            group.guarded(core::announceAfterSplit);
-        }
+        group.guarded(core::announceAfterSplit);
     }
 
     /**

@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,8 +25,13 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * group version (steady|changing) winner loser [learner...]
  * </pre>
+ *
+ * <p>Verdicts are never dropped, because that would let the loser win. Even after a merge of its group, the loser may
+ * be cut off and still have its replica.
+ *
+ * @param byGroup the pair of each group, as the winner described it, in ascending order of the groups
  */
-public final class PairVerdicts {
+public record PairVerdicts(Map<Long, Pair> byGroup) {
 
     /** The state in which no verdict has been claimed. */
     public static final PairVerdicts NONE = new PairVerdicts(new TreeMap<>());
@@ -43,11 +47,8 @@ public final class PairVerdicts {
     private static final String CHANGING = "changing";
     private static final int FIRST_MEMBER_FIELD = 3;
 
-    /** The pair of each group, as the winner described it. */
-    private final SortedMap<Long, Pair> winners;
-
-    private PairVerdicts(SortedMap<Long, Pair> winners) {
-        this.winners = winners;
+    public PairVerdicts {
+        byGroup = Collections.unmodifiableMap(new TreeMap<>(byGroup));
     }
 
     /**
@@ -60,7 +61,7 @@ public final class PairVerdicts {
         if (holds(group, pair)) {
             return this;
         }
-        Pair won = winners.get(group);
+        Pair won = byGroup.get(group);
         long version = pair.version();
         if (won != null) {
             boolean allowed = won.self().equals(pair.self())
@@ -71,7 +72,7 @@ public final class PairVerdicts {
             }
             version = Math.max(version, won.version());
         }
-        SortedMap<Long, Pair> next = new TreeMap<>(winners);
+        SortedMap<Long, Pair> next = new TreeMap<>(byGroup);
         next.put(group, new Pair(version, pair.self(), pair.partner(), pair.members(), pair.changing()));
         return new PairVerdicts(next);
     }
@@ -83,7 +84,7 @@ public final class PairVerdicts {
      * Such a pair is therefore held only if the stored claim was subject to that check for all present members.
      */
     public boolean holds(long group, Pair pair) {
-        Pair won = winners.get(group);
+        Pair won = byGroup.get(group);
         return won != null
                 && won.self().equals(pair.self())
                 && won.partner().equals(pair.partner())
@@ -92,26 +93,21 @@ public final class PairVerdicts {
                 && (pair.changing() || (!won.changing() && won.members().containsAll(pair.members())));
     }
 
-    /** Returns the pair of each group, as the winner described it. */
-    public Map<Long, Pair> byGroup() {
-        return Collections.unmodifiableMap(winners);
-    }
-
     /**
      * Adds the verdicts that were stored earlier, unless they have since been replaced by the rules of {@link #claim}.
      * The result differs from these verdicts only if the meeting place has lost a write.
      */
     public PairVerdicts withEarlier(PairVerdicts earlier) {
-        SortedMap<Long, Pair> next = new TreeMap<>(earlier.winners);
-        winners.forEach((group, won) -> next.merge(group, won, (old, own) -> mayReplace(own, old) ? own : old));
+        SortedMap<Long, Pair> next = new TreeMap<>(earlier.byGroup);
+        byGroup.forEach((group, won) -> next.merge(group, won, (old, own) -> mayReplace(own, old) ? own : old));
         return new PairVerdicts(next);
     }
 
     /** Returns the members that have won a pair here which their partner had already won in {@code earlier}. */
     public List<String> secondWinners(PairVerdicts earlier) {
         List<String> second = new ArrayList<>();
-        winners.forEach((group, won) -> {
-            Pair first = earlier.winners.get(group);
+        byGroup.forEach((group, won) -> {
+            Pair first = earlier.byGroup.get(group);
             if (first != null && !mayReplace(won, first) && !mayReplace(first, won)) {
                 second.add(won.self());
             }
@@ -125,23 +121,10 @@ public final class PairVerdicts {
                 : later.version() > earlier.version() + VERSION_LAG;
     }
 
-    /**
-     * Returns only the verdicts of the groups that {@code groups} accepts.
-     *
-     * <p>Dropping a verdict lets its loser win. It is therefore not enough that the group has been merged into another
-     * group: the loser may be cut off, and still have its replica. The caller must also prevent every earlier loser
-     * from claiming, for example by refusing the claims of directories that are no longer in the cluster.
-     */
-    public PairVerdicts retain(LongPredicate groups) {
-        SortedMap<Long, Pair> next = new TreeMap<>(winners);
-        next.keySet().removeIf(group -> !groups.test(group));
-        return new PairVerdicts(next);
-    }
-
     /** Returns one line of printable ASCII characters for each verdict, in the order of the groups. */
     public List<String> lines() {
         List<String> lines = new ArrayList<>();
-        winners.forEach((group, won) -> {
+        byGroup.forEach((group, won) -> {
             List<String> fields = new ArrayList<>(
                     List.of(group.toString(), Long.toString(won.version()), won.changing() ? CHANGING : STEADY));
             fields.add(URLEncoder.encode(won.self(), UTF_8));
@@ -194,16 +177,6 @@ public final class PairVerdicts {
                 members.get(1),
                 new HashSet<>(members),
                 fields[2].equals(CHANGING));
-    }
-
-    @Override
-    public boolean equals(@Nullable Object other) {
-        return other instanceof PairVerdicts verdicts && winners.equals(verdicts.winners);
-    }
-
-    @Override
-    public int hashCode() {
-        return winners.hashCode();
     }
 
     @Override

@@ -159,9 +159,6 @@ final class ProposalQueue {
         for (Proposed proposed : refused) {
             answers.deliver(() -> proposed.callback.notProposed(Refusal.FAILED, null));
         }
-        Pending head;
-        while ((head = pending.poll()) != null) {
-            answers.deliver(head.callback::unknown);
-        }
+        skipped(Long.MAX_VALUE);
     }
 }

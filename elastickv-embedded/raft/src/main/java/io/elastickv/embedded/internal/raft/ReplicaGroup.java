@@ -446,9 +446,6 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
     /** Handles a message from another replica. */
     public void receive(String fromMember, RaftMessage message) {
         loop.assertInLoop();
-        if (failed || closed) {
-            return;
-        }
         guarded(() -> core.step(fromMember, message));
     }
 
@@ -470,9 +467,6 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
 
     @Override
     public void tick(long nowNanos) {
-        if (failed || closed) {
-            return;
-        }
         guarded(() -> {
             core.tick(nowNanos, clock.millis(loop.nowMillis(), nowNanos));
             if (checkpoints.retryDue(nowNanos)) {
@@ -482,8 +476,14 @@ public final class ReplicaGroup implements CheckpointedReplica, EventLoop.Ticker
         });
     }
 
-    /** Runs an operation on the core and schedules the group for processing. An exception stops the replica. */
+    /**
+     * Runs an operation on the core and schedules the group for processing. An exception stops the replica. Does
+     * nothing if the replica has stopped.
+     */
     void guarded(Runnable step) {
+        if (failed || closed) {
+            return;
+        }
         try {
             if (core.isQuiescent()) {
                 // An idle group with suspended heartbeats receives no periodic ticks, so the Raft core's clock may be

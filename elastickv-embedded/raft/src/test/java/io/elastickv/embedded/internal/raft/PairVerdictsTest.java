@@ -66,12 +66,6 @@ class PairVerdictsTest {
     }
 
     @Test
-    void retainDropsTheOtherGroups() {
-        assertThat(claim(wonByA, 8, pair(0, "b", "a")).retain(group -> group == 7))
-                .isEqualTo(wonByA);
-    }
-
-    @Test
     void linesAreAsciiAndCanBeParsed() {
         PairVerdicts verdicts = claim(wonByA, -1, new Pair(0, "ü 1@k", "x\ny", Set.of("ü 1@k", "x\ny", "c"), true));
         assertThat(verdicts.lines()).containsExactly("-1 0 changing %C3%BC+1%40k x%0Ay c", "7 5 steady a b");

@@ -142,7 +142,7 @@ public final class ReplicaFixture implements AutoCloseable {
         manual.run(group.leadership()::campaign);
         if (voters > 1) {
             RaftMessage.PreVoteRequest preVote = awaitSent("n2", RaftMessage.PreVoteRequest.class);
-            receive("n2", new RaftMessage.PreVoteResponse(preVote.term() - 1, preVote.term(), true));
+            receive("n2", new RaftMessage.PreVoteResponse(preVote.term() - 1, preVote.term(), true, 0));
             RaftMessage.VoteRequest vote = awaitSent("n2", RaftMessage.VoteRequest.class);
             receive("n2", new RaftMessage.VoteResponse(vote.term(), true));
         }

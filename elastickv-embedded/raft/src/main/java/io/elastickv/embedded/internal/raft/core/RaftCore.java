@@ -750,7 +750,7 @@ public final class RaftCore {
         reportedLeader = s.election.leader();
         reportedCommitIndex = s.commitIndex;
         Effects taken = s.out;
-        taken.conclude(s.commitIndex, changed, reportedRole, reportedTerm, reportedLeader);
+        taken.conclude(s.commitIndex, changed);
         s.out = handedOut;
         s.out.clear();
         handedOut = taken;

@@ -8,29 +8,11 @@ import java.nio.file.Path;
  */
 public final class LogCorruptException extends LogException {
 
-    private final Path file;
-    private final long offset;
-    private final String remedy;
+    static final String REMEDY =
+            "The affected data was acknowledged, so the node must not continue with this log. Keep a copy"
+                    + " of the directory, check the disk, then replace this node with an empty node.";
 
-    public LogCorruptException(Path file, long offset, String what, String remedy) {
-        super(file + " at offset " + offset + ": " + what + ". " + remedy, null);
-        this.file = file;
-        this.offset = offset;
-        this.remedy = remedy;
-    }
-
-    /** Returns the corrupt file. */
-    public Path file() {
-        return file;
-    }
-
-    /** Returns the offset at which the corruption was detected, in bytes from the start of the file. */
-    public long offset() {
-        return offset;
-    }
-
-    /** Returns the instructions for the operator. */
-    public String remedy() {
-        return remedy;
+    public LogCorruptException(Path file, long offset, String what) {
+        super(file + " at offset " + offset + ": " + what + ". " + REMEDY, null);
     }
 }

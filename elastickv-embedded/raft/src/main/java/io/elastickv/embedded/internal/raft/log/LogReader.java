@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -363,18 +364,16 @@ final class LogReader {
     }
 
     private static LogCorruptException corrupt(Path path, long offset, String what) {
-        return new LogCorruptException(path, offset, what + ", although it was durable", LogRecovery.REMEDY);
+        return new LogCorruptException(path, offset, what + ", although it was durable");
     }
 
     private NodeFile file(long sequence, Path path) throws IOException {
         NodeFile file = openFiles.get(sequence);
         if (file == null) {
             if (openFiles.size() >= MAX_OPEN_FILES) {
-                Long eldest = openFiles.keySet().iterator().next();
-                NodeFile closing = openFiles.remove(eldest);
-                if (closing != null) {
-                    SegmentFiles.closeQuietly(closing);
-                }
+                Iterator<NodeFile> eldestFirst = openFiles.values().iterator();
+                SegmentFiles.closeQuietly(eldestFirst.next());
+                eldestFirst.remove();
             }
             file = options.files().openForReading(path);
             openFiles.put(sequence, file);

@@ -46,10 +46,6 @@ import org.slf4j.LoggerFactory;
  */
 final class LogRecovery {
 
-    static final String REMEDY =
-            "The affected data was acknowledged, so the node must not continue with this log. Keep a copy"
-                    + " of the directory, check the disk, then replace this node with an empty node.";
-
     private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
 
     private final NodeLogOptions options;
@@ -136,7 +132,7 @@ final class LogRecovery {
             SegmentHeader header = readHeader(sequence);
             Path path = files.path(sequence);
             if (!segments.isEmpty() && segments.get(segments.size() - 1).header.salt() != header.previousSalt()) {
-                throw corrupt(path, 0, "the segment does not follow the one before it");
+                throw new LogCorruptException(path, 0, "the segment does not follow the one before it");
             }
             files.found(header);
             segments.add(new Segment(path, header));
@@ -159,13 +155,14 @@ final class LogRecovery {
             throw new LogIoException(path, "reading", e);
         }
         if (header == null) {
-            throw corrupt(path, 0, "the segment's header is damaged");
+            throw new LogCorruptException(path, 0, "the segment's header is damaged");
         }
         if (header.sequence() != sequence) {
-            throw corrupt(path, 0, "the file is segment " + header.sequence() + " and has been renamed");
+            throw new LogCorruptException(
+                    path, 0, "the file is segment " + header.sequence() + " and has been renamed");
         }
         if (header.previousEnd() < (sequence == LogFormat.FIRST_SEGMENT ? 0 : LogFormat.SEGMENT_HEADER_BYTES)) {
-            throw corrupt(path, 0, "the segment does not follow another");
+            throw new LogCorruptException(path, 0, "the segment does not follow another");
         }
         return header;
     }
@@ -176,7 +173,7 @@ final class LogRecovery {
             long at = LogFormat.SEGMENT_HEADER_BYTES;
             while (at < end) {
                 if (!scanner.check(at) || scanner.frameEnd() > end) {
-                    throw corrupt(
+                    throw new LogCorruptException(
                             segment.path,
                             scanner.problemOffset(),
                             scanner.problem() + "; the segment's frames end at " + end);
@@ -226,8 +223,8 @@ final class LogRecovery {
             rewrite(file, lastBarrier, at);
             file.force(true);
             options.files().forceDirectory(options.directory());
-            SegmentWriter writer = new SegmentWriter(
-                    options, files, segment.path, file, segment.header, at, Math.max(at, scanner.size()));
+            var last = new SegmentFiles.OpenSegment(segment.header, segment.path, file, Math.max(at, scanner.size()));
+            SegmentWriter writer = new SegmentWriter(options, files, last, at);
             opened = true;
             if (abandon) {
                 writer.abandonTail();
@@ -249,17 +246,19 @@ final class LogRecovery {
         long needed = Math.max(last.header.start(), replay.start());
         if (replay.isContinued()) {
             Path missing = files.path(last.header.sequence() + 1);
-            throw corrupt(missing, 0, "the segment is missing, although " + last.path.getFileName() + " refers to it");
+            throw new LogCorruptException(
+                    missing, 0, "the segment is missing, although " + last.path.getFileName() + " refers to it");
         }
         if (first.header.sequence() > needed) {
             Path missing = files.path(first.header.sequence() - 1);
-            throw corrupt(missing, 0, "the segment is missing, although " + first.path.getFileName() + " exists");
+            throw new LogCorruptException(
+                    missing, 0, "the segment is missing, although " + first.path.getFileName() + " exists");
         }
         files.needFrom(needed);
         for (GroupLog group : replay.groups()) {
             String problem = group.recovered();
             if (problem != null) {
-                throw corrupt(first.path, 0, GroupName.of(group.groupId()) + ": " + problem);
+                throw new LogCorruptException(first.path, 0, GroupName.of(group.groupId()) + ": " + problem);
             }
         }
     }
@@ -276,7 +275,7 @@ final class LogRecovery {
         long behind = scanner.frameEnd();
         long later = scanner.findFrame(behind, lost);
         if (later >= 0) {
-            throw corrupt(
+            throw new LogCorruptException(
                     segment.path,
                     problemOffset,
                     problem + ", but the frame at " + later + " shows that all earlier data was durable");
@@ -323,9 +322,5 @@ final class LogRecovery {
             at = SegmentFiles.writeFully(
                     file, window.buffer().duplicate().limit(index + length).position(index), at);
         }
-    }
-
-    private static LogCorruptException corrupt(Path path, long offset, String what) {
-        return new LogCorruptException(path, offset, what, REMEDY);
     }
 }

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.raft.log;
 
+import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.raft.log.LogBatch.NodeRecord;
 import java.io.IOException;
 import java.util.List;
@@ -255,22 +256,11 @@ final class LogWriter implements Runnable {
             // deadlock. The writer thread stops after the callback returns.
             return;
         }
-        boolean interrupted = false;
-        long deadline = System.nanoTime() + CLOSE_MILLIS * 1_000_000L;
         // The caller waits even if it is interrupted, because the writer thread must have stopped before the log's
         // directory is opened again.
-        while (thread.isAlive() && System.nanoTime() - deadline < 0) {
-            try {
-                thread.join(100);
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
+        Environment.joinUninterruptibly(thread, CLOSE_MILLIS);
         if (thread.isAlive()) {
             LOG.warn("thread {} has not stopped because it is still waiting for the disk", thread.getName());
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
         }
     }
 

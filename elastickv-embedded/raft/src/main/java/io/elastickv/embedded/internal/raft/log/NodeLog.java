@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.raft.log;
 
 import io.elastickv.embedded.internal.raft.log.LogBatch.NodeRecord;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -71,12 +70,9 @@ public final class NodeLog implements AutoCloseable {
         reader = new LogReader(options, this);
         writer = new LogWriter(
                 options, this, files, segments, new NodeRecord(LogFormat.RECORD_MARK, code, 0, fsync ? "" : bootId));
-        List<GroupLog> lost = new ArrayList<>();
-        for (GroupLog group : groups.values()) {
-            if (recovery.isMemoryLost() && group.isKnown()) {
-                lost.add(group);
-            }
-        }
+        List<GroupLog> lost = groups.values().stream()
+                .filter(group -> recovery.isMemoryLost() && group.isKnown())
+                .toList();
         if (!lost.isEmpty()) {
             LOG.warn(
                     "node {}: the log in {} was written without fsync (Durability.MEMORY) and the"

@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -77,13 +76,6 @@ public record NodeLogOptions(
     private static final SecureRandom RANDOM = new SecureRandom();
 
     public NodeLogOptions {
-        Objects.requireNonNull(directory, "directory");
-        Objects.requireNonNull(nodeName, "nodeName");
-        Objects.requireNonNull(durability, "durability");
-        Objects.requireNonNull(files, "files");
-        Objects.requireNonNull(salts, "salts");
-        Objects.requireNonNull(bootId, "bootId");
-        Objects.requireNonNull(nanos, "nanos");
         require(segmentBytes >= 2 * LogFormat.SEGMENT_HEADER_BYTES, "segmentBytes", segmentBytes, "at least 8192");
         require(segmentBytes <= LogFormat.MAX_SEGMENT_BYTES, "segmentBytes", segmentBytes, "at most 16 GiB");
         require(preallocateBytes >= 512, "preallocateBytes", preallocateBytes, "at least 512");
@@ -99,19 +91,7 @@ public record NodeLogOptions(
 
     /** Returns the default options, which use {@link SyncMode#FSYNC}. */
     public static NodeLogOptions of(Path directory, String nodeName) {
-        return new NodeLogOptions(
-                directory,
-                nodeName,
-                SyncMode.FSYNC,
-                DEFAULT_SEGMENT_BYTES,
-                DEFAULT_PREALLOCATE_BYTES,
-                DEFAULT_MAX_RECORD_BYTES,
-                NodeFiles.system(),
-                RANDOM::nextLong,
-                DEFAULT_MAX_SPARE_SEGMENTS,
-                false,
-                NodeLogOptions::readBootId,
-                System::nanoTime);
+        return new Draft().options(directory, nodeName);
     }
 
     public NodeLogOptions withDurability(SyncMode value) {
@@ -169,7 +149,7 @@ public record NodeLogOptions(
     private NodeLogOptions with(Consumer<Draft> change) {
         Draft draft = new Draft(this);
         change.accept(draft);
-        return draft.options();
+        return draft.options(directory, nodeName);
     }
 
     /**
@@ -185,20 +165,21 @@ public record NodeLogOptions(
 
     /** A mutable copy of the options, from which the {@code with} methods build their result. */
     private static final class Draft {
-        private final NodeLogOptions from;
-        private SyncMode durability;
-        private long segmentBytes;
-        private int preallocateBytes;
-        private int maxRecordBytes;
-        private NodeFiles files;
-        private LongSupplier salts;
-        private int maxSpareSegments;
+        private SyncMode durability = SyncMode.FSYNC;
+        private long segmentBytes = DEFAULT_SEGMENT_BYTES;
+        private int preallocateBytes = DEFAULT_PREALLOCATE_BYTES;
+        private int maxRecordBytes = DEFAULT_MAX_RECORD_BYTES;
+        private NodeFiles files = NodeFiles.system();
+        private LongSupplier salts = RANDOM::nextLong;
+        private int maxSpareSegments = DEFAULT_MAX_SPARE_SEGMENTS;
         private boolean stepping;
-        private Supplier<String> bootId;
-        private LongSupplier nanos;
+        private Supplier<String> bootId = NodeLogOptions::readBootId;
+        private LongSupplier nanos = System::nanoTime;
+
+        /** Creates a draft with the default options. */
+        Draft() {}
 
         Draft(NodeLogOptions from) {
-            this.from = from;
             durability = from.durability;
             segmentBytes = from.segmentBytes;
             preallocateBytes = from.preallocateBytes;
@@ -211,10 +192,10 @@ public record NodeLogOptions(
             nanos = from.nanos;
         }
 
-        NodeLogOptions options() {
+        NodeLogOptions options(Path directory, String nodeName) {
             return new NodeLogOptions(
-                    from.directory,
-                    from.nodeName,
+                    directory,
+                    nodeName,
                     durability,
                     segmentBytes,
                     preallocateBytes,

@@ -147,8 +147,7 @@ final class Replay {
                         path, "the record at offset " + record + " is of the unknown kind " + kind);
         }
         if (refusal != null) {
-            throw new LogCorruptException(
-                    path, record, GroupName.of(group.groupId()) + ": " + refusal, LogRecovery.REMEDY);
+            throw new LogCorruptException(path, record, GroupName.of(group.groupId()) + ": " + refusal);
         }
     }
 

@@ -65,8 +65,8 @@ final class SegmentFiles {
     /** The files of the segments before this one are deleted when they are freed, instead of becoming spares. */
     private volatile long deleteBefore;
 
-    /** A newly created segment, whose file is {@code allocated} bytes long. */
-    record Created(SegmentHeader header, Path path, NodeFile file, long allocated) {}
+    /** A segment that is open for writing, and whose file is {@code allocated} bytes long. */
+    record OpenSegment(SegmentHeader header, Path path, NodeFile file, long allocated) {}
 
     SegmentFiles(NodeLogOptions options) {
         this.options = options;
@@ -157,8 +157,7 @@ final class SegmentFiles {
             throw new LogCorruptException(
                     path(LogFormat.FIRST_SEGMENT),
                     0,
-                    "all segments are missing, although " + spares.getFirst().getFileName() + " exists",
-                    LogRecovery.REMEDY);
+                    "all segments are missing, although " + spares.getFirst().getFileName() + " exists");
         }
         updateBytes();
         return new ArrayList<>(sizes.keySet());
@@ -173,13 +172,12 @@ final class SegmentFiles {
     }
 
     /** Durably creates the segment {@code sequence}, reusing a spare file if one is available. */
-    Created create(long sequence, long previousEnd, long previousSalt) {
+    OpenSegment create(long sequence, long previousEnd, long previousSalt) {
         Path spare = spares.poll();
         Path temporary = spare != null ? spare : options.directory().resolve(LogFormat.spareName(sequence));
         Path path = path(sequence);
         try {
             NodeFile file = files.openForWriting(temporary);
-            boolean created = false;
             try {
                 long size = file.size();
                 SegmentHeader header = new SegmentHeader(
@@ -207,12 +205,10 @@ final class SegmentFiles {
                 sizes.put(sequence, allocated);
                 salts.put(sequence, header.salt());
                 updateBytes();
-                created = true;
-                return new Created(header, path, file, allocated);
-            } finally {
-                if (!created) {
-                    closeQuietly(file);
-                }
+                return new OpenSegment(header, path, file, allocated);
+            } catch (Throwable e) {
+                closeQuietly(file);
+                throw e;
             }
         } catch (IOException e) {
             throw new LogIoException(path, "creating", e);

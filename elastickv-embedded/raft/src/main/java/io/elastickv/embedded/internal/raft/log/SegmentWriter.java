@@ -54,33 +54,25 @@ final class SegmentWriter {
     private long fsyncs;
 
     /**
-     * Creates a writer that appends to {@code file} at offset {@code end}. All earlier frames must be durable. The
+     * Creates a writer that appends to {@code segment} at offset {@code end}. All earlier frames must be durable. The
      * writer takes ownership of the file and eventually closes it.
      */
-    SegmentWriter(
-            NodeLogOptions options,
-            SegmentFiles files,
-            Path path,
-            NodeFile file,
-            SegmentHeader header,
-            long end,
-            long size) {
+    SegmentWriter(NodeLogOptions options, SegmentFiles files, SegmentFiles.OpenSegment segment, long end) {
         this.options = options;
         this.files = files;
-        this.path = path;
-        this.file = file;
-        this.header = header;
+        path = segment.path();
+        file = segment.file();
+        header = segment.header();
         fsync = options.durability() == SyncMode.FSYNC;
         encoder = new FrameEncoder(options.bufferBytes());
         position = end;
-        allocated = size;
+        allocated = segment.allocated();
     }
 
     /** Creates the first segment of a log. */
     static SegmentWriter create(NodeLogOptions options, SegmentFiles files) {
-        SegmentFiles.Created first = files.create(LogFormat.FIRST_SEGMENT, 0, 0);
-        long end = LogFormat.SEGMENT_HEADER_BYTES;
-        return new SegmentWriter(options, files, first.path(), first.file(), first.header(), end, first.allocated());
+        SegmentFiles.OpenSegment first = files.create(LogFormat.FIRST_SEGMENT, 0, 0);
+        return new SegmentWriter(options, files, first, LogFormat.SEGMENT_HEADER_BYTES);
     }
 
     long sequence() {
@@ -192,7 +184,7 @@ final class SegmentWriter {
         if (header.sequence() >= SparseIndex.MAX_SEQUENCE) {
             throw new IllegalStateException("no segment number is left after " + header.sequence());
         }
-        SegmentFiles.Created next = files.create(header.sequence() + 1, position, header.salt());
+        SegmentFiles.OpenSegment next = files.create(header.sequence() + 1, position, header.salt());
         boolean left = false;
         try {
             if (mark) {

@@ -66,7 +66,7 @@ class RaftMembershipTest {
         assertThat(c.core("n4").role()).isEqualTo(Role.FOLLOWER);
         c.campaign("n2");
         long term = c.core("n2").term();
-        c.core("n2").step("n4", new PreVoteResponse(term, term + 1, true));
+        c.core("n2").step("n4", new PreVoteResponse(term, term + 1, true, 0));
         c.drain("n2");
         assertThat(c.core("n2").role()).isEqualTo(Role.PRE_CANDIDATE);
     }

@@ -348,9 +348,9 @@ class RaftSafetyTest {
         three.mail.clear();
         step(three, "n1", "n3", new VoteResponse(3, false)); // n3 is already in term 3.
         three.campaign("n1");
-        step(three, "n1", "n2", new RaftMessage.PreVoteResponse(0, 2, true)); // A pre-vote for an earlier term.
+        step(three, "n1", "n2", new RaftMessage.PreVoteResponse(0, 2, true, 0)); // A pre-vote for an earlier term.
         assertThat(three.core("n1").role()).isEqualTo(Role.PRE_CANDIDATE);
-        step(three, "n1", "n2", new RaftMessage.PreVoteResponse(3, 4, true));
+        step(three, "n1", "n2", new RaftMessage.PreVoteResponse(3, 4, true, 0));
         assertThat(three.core("n1").term()).isEqualTo(4);
         step(three, "n1", "n2", new VoteResponse(1, true));
         step(three, "n1", "n3", new VoteResponse(1, true));
@@ -363,10 +363,10 @@ class RaftSafetyTest {
     void eachVoterCountsOnce() {
         ScriptedCluster five = new ScriptedCluster(5);
         five.campaign("n1");
-        step(five, "n1", "n2", new RaftMessage.PreVoteResponse(0, 1, true));
-        step(five, "n1", "n2", new RaftMessage.PreVoteResponse(0, 1, true));
+        step(five, "n1", "n2", new RaftMessage.PreVoteResponse(0, 1, true, 0));
+        step(five, "n1", "n2", new RaftMessage.PreVoteResponse(0, 1, true, 0));
         assertThat(five.core("n1").role()).isEqualTo(Role.PRE_CANDIDATE);
-        step(five, "n1", "n3", new RaftMessage.PreVoteResponse(0, 1, true));
+        step(five, "n1", "n3", new RaftMessage.PreVoteResponse(0, 1, true, 0));
         assertThat(five.core("n1").role()).isEqualTo(Role.CANDIDATE);
         step(five, "n1", "n2", new VoteResponse(1, true));
         step(five, "n1", "n2", new VoteResponse(1, true));

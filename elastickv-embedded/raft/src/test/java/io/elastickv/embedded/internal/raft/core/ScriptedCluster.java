@@ -323,8 +323,8 @@ final class ScriptedCluster {
         while (core.hasEffects()) {
             Effects effects = core.takeEffects(nowNanos);
             if (effects.roleChanged()) {
-                note(name + " is " + effects.role() + " of term " + effects.term()
-                        + (effects.leader() == null ? "" : ", leader " + effects.leader()));
+                note(name + " is " + core.role() + " of term " + core.term()
+                        + (core.leader() == null ? "" : ", leader " + core.leader()));
             }
             readsReady.addAll(effects.readsReady());
             readsFailed.addAll(effects.readsFailed());

@@ -338,10 +338,10 @@ final class SimNode {
         RaftCore c = core();
         while (c.hasEffects()) {
             Effects effects = c.takeEffects(cluster.mutation.rereadsClock() ? clockNanos() : tickedNanos);
-            if (effects.roleChanged() && effects.role() == Role.LEADER) {
+            if (effects.roleChanged() && c.role() == Role.LEADER) {
                 SimLog whole = log.copy();
                 effects.appends().forEach(whole::put);
-                cluster.oracle.leads(name, effects.term(), whole);
+                cluster.oracle.leads(name, c.term(), whole);
                 cluster.faults.elected(this);
             }
             if (effects.commitIndex() < seenCommit) {

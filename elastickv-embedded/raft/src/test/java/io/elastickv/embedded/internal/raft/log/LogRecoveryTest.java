@@ -322,10 +322,11 @@ class LogRecoveryTest {
                 } catch (LogCorruptException e) {
                     refused++;
                     assertThat(inLastFrame).as(context).isFalse();
-                    assertThat(e.file()).as(context).isEqualTo(file);
-                    assertThat(e.offset()).as(context).isLessThanOrEqualTo(at);
-                    assertThat(e).hasMessageContaining(file.toString()).hasMessageContaining("offset " + e.offset());
-                    assertThat(e.remedy()).isNotEmpty();
+                    String start = file + " at offset ";
+                    assertThat(e.getMessage()).as(context).startsWith(start).endsWith(LogCorruptException.REMEDY);
+                    long offset = Long.parseLong(
+                            e.getMessage().substring(start.length()).split(":", 2)[0]);
+                    assertThat(offset).as(context).isLessThanOrEqualTo(at);
                 }
             }
         }

@@ -57,11 +57,6 @@ public record Configuration(long version, List<String> voters, List<String> lear
         }
     }
 
-    /** Creates the initial configuration of a group. */
-    public Configuration(List<String> voters, List<String> learners) {
-        this(0, voters, learners);
-    }
-
     /** Returns an initial configuration with the given voters and no learners. */
     public static Configuration of(List<String> voters) {
         return new Configuration(0, voters, List.of());

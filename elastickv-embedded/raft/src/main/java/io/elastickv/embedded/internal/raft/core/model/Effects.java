@@ -97,9 +97,6 @@ public final class Effects {
     private @Nullable FetchSnapshot fetchSnapshot;
     private long commitIndex;
     private boolean roleChanged;
-    private Role role = Role.FOLLOWER;
-    private long term;
-    private @Nullable String leader;
 
     public Effects() {}
 
@@ -161,28 +158,11 @@ public final class Effects {
         return roleChanged;
     }
 
-    /** Returns the member's role at the time when the effects were taken. */
-    public Role role() {
-        return role;
-    }
-
-    /** Returns the member's term at the time when the effects were taken. */
-    public long term() {
-        return term;
-    }
-
-    /** Returns the known leader, which may be this member, or null if no leader is known. */
-    public @Nullable String leader() {
-        return leader;
-    }
-
     @Override
     public String toString() {
         return "Effects[persist=" + persist + ", appends=" + appends + ", messages=" + messages + ", commitIndex="
                 + commitIndex + ", readsReady=" + readsReady + ", readsFailed=" + readsFailed + ", logReads="
-                + logReads + ", fetchSnapshot=" + fetchSnapshot + ", roleChanged=" + roleChanged + ", role=" + role
-                + ", term=" + term + ", leader="
-                + leader + "]";
+                + logReads + ", fetchSnapshot=" + fetchSnapshot + ", roleChanged=" + roleChanged + "]";
     }
 
     public void setPersist(HardState state) {
@@ -237,12 +217,9 @@ public final class Effects {
         return persist == null && appends.isEmpty() && messages.isEmpty() && !concernsReads() && fetchSnapshot == null;
     }
 
-    public void conclude(long newCommitIndex, boolean changed, Role newRole, long newTerm, @Nullable String newLeader) {
+    public void conclude(long newCommitIndex, boolean changed) {
         commitIndex = newCommitIndex;
         roleChanged = changed;
-        role = newRole;
-        term = newTerm;
-        leader = newLeader;
     }
 
     public void clear() {

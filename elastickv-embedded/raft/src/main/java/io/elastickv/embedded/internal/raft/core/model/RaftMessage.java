@@ -33,13 +33,7 @@ public sealed interface RaftMessage {
      *     its log is intact; see {@link LogLoss#upToTerm}
      */
     record PreVoteResponse(long term, long campaignTerm, boolean granted, long forgottenUpToTerm)
-            implements RaftMessage {
-
-        /** Creates the response of a voter whose log is intact. */
-        public PreVoteResponse(long term, long campaignTerm, boolean granted) {
-            this(term, campaignTerm, granted, 0);
-        }
-    }
+            implements RaftMessage {}
 
     /**
      * The RequestVote request (Ongaro, figure 3.1).

@@ -45,7 +45,7 @@ class ConfigurationTest {
 
     @Test
     void duplicateMembersAreRejected() {
-        assertThatThrownBy(() -> new Configuration(List.of("a"), List.of("a")))
+        assertThatThrownBy(() -> new Configuration(0, List.of("a"), List.of("a")))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("twice");
     }

@@ -20,7 +20,7 @@ class RaftMessageCodecTest {
 
     private static final List<Golden> GOLDEN = List.of(
             new Golden("0101050402", new RaftMessage.PreVoteRequest(5, 4, 2)),
-            new Golden("0102040501", new RaftMessage.PreVoteResponse(4, 5, true)),
+            new Golden("0102040501", new RaftMessage.PreVoteResponse(4, 5, true, 0)),
             new Golden("0102040501" + "0003", new RaftMessage.PreVoteResponse(4, 5, true, 3)),
             new Golden("010305ac020301", new RaftMessage.VoteRequest(5, 300, 3, true)),
             new Golden("01040500", new RaftMessage.VoteResponse(5, false)),
@@ -111,7 +111,7 @@ class RaftMessageCodecTest {
     /** Returns the message as release 0.0.1 decodes it. That release ignores the trailing fields. */
     private static RaftMessage asReadByTheFirstVersion(RaftMessage message) {
         return message instanceof RaftMessage.PreVoteResponse m
-                ? new RaftMessage.PreVoteResponse(m.term(), m.campaignTerm(), m.granted())
+                ? new RaftMessage.PreVoteResponse(m.term(), m.campaignTerm(), m.granted(), 0)
                 : message instanceof RaftMessage.VoteResponse m
                         ? new RaftMessage.VoteResponse(m.term(), m.granted())
                         : message instanceof RaftMessage.AppendRequest m
@@ -192,7 +192,7 @@ class RaftMessageCodecTest {
         long term = number(random);
         return switch (random.nextInt(15)) {
             case 0 -> new RaftMessage.PreVoteRequest(term, number(random), number(random));
-            case 1 -> new RaftMessage.PreVoteResponse(term, number(random), random.nextBoolean());
+            case 1 -> new RaftMessage.PreVoteResponse(term, number(random), random.nextBoolean(), 0);
             case 2 -> new RaftMessage.VoteRequest(term, number(random), number(random), random.nextBoolean());
             case 3 -> new RaftMessage.VoteResponse(term, random.nextBoolean());
             case 4 ->
