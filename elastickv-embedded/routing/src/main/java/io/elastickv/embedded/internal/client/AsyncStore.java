@@ -101,14 +101,12 @@ final class AsyncStore implements AsyncKeyValueStore {
 
     @Override
     public CompletableFuture<Boolean> putIfAbsent(Bytes key, Bytes value) {
-        return run(() -> StoreCalls.put(
-                key, value, PutOptions.defaults().when(Condition.absent()), CommandResult.Written::applied));
+        return run(() -> StoreCalls.putIfAbsent(key, value));
     }
 
     @Override
     public CompletableFuture<Optional<VersionedValue>> getAndPut(Bytes key, Bytes value) {
-        return run(() -> StoreCalls.put(
-                key, value, PutOptions.defaults().returnPrevious(), written -> ApiMapping.toApi(written.previous())));
+        return run(() -> StoreCalls.getAndPut(key, value));
     }
 
     @Override

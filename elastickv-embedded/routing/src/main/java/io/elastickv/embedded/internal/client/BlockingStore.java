@@ -143,21 +143,12 @@ final class BlockingStore implements KeyValueStore {
 
     @Override
     public boolean putIfAbsent(Bytes key, Bytes value) {
-        return run(
-                StoreCalls.put(
-                        key, value, PutOptions.defaults().when(Condition.absent()), CommandResult.Written::applied),
-                true);
+        return run(StoreCalls.putIfAbsent(key, value), true);
     }
 
     @Override
     public Optional<VersionedValue> getAndPut(Bytes key, Bytes value) {
-        return run(
-                StoreCalls.put(
-                        key,
-                        value,
-                        PutOptions.defaults().returnPrevious(),
-                        written -> ApiMapping.toApi(written.previous())),
-                true);
+        return run(StoreCalls.getAndPut(key, value), true);
     }
 
     @Override

@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.client;
 
-import io.elastickv.api.ReadConsistency;
 import io.elastickv.embedded.internal.client.call.ShardCalls;
 import io.elastickv.embedded.internal.command.query.KeyLockQuery;
 import io.elastickv.embedded.internal.command.query.QueryResult;
@@ -13,7 +12,6 @@ public final class KeyLockCalls {
 
     /** Sends a request. The caller must have checked that the third cluster version is active. */
     public static CompletableFuture<QueryResult.Locked> send(Store store, KeyLockQuery query) {
-        return store.future(ShardCalls.query(
-                query.slot(), query, ReadConsistency.linearizable(), QueryResult.Locked.class, result -> result));
+        return store.future(ShardCalls.query(query.slot(), query, QueryResult.Locked.class, result -> result));
     }
 }

@@ -319,9 +319,7 @@ public final class Store {
     /** Like {@link #read}, for a query that needs the given feature. */
     public <R extends QueryResult> CompletableFuture<R> readSince(
             ClusterFeature feature, Query.OnSlot query, Class<R> type) {
-        return future(ShardCalls.since(
-                feature,
-                ShardCalls.query(query.slot(), query, ReadConsistency.linearizable(), type, result -> result)));
+        return future(ShardCalls.since(feature, ShardCalls.query(query.slot(), query, type, result -> result)));
     }
 
     /** Returns the local replica of the shard that owns a slot, or null if this node has none. */

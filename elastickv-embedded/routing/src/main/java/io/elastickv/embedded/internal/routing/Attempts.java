@@ -12,7 +12,7 @@ import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Response;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
-import io.elastickv.embedded.internal.transport.NodeRpc;
+import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
@@ -29,21 +29,10 @@ final class Attempts {
 
     private static final Logger LOG = LoggerFactory.getLogger(Attempts.class);
 
-    /** Calls other nodes, as {@link NodeRpc} does. */
-    interface Calls {
-        /** See {@link NodeRpc#call(String, int, byte[], long, RpcCallback)}. */
-        void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
-
-        /** Returns whether the node appears to be reachable. Unreachable nodes are tried last. */
-        default boolean reaches(String peer) {
-            return true;
-        }
-    }
-
     private final String self;
     private final ShardRoute route;
     private final EventLoop loop;
-    private final Calls calls;
+    private final Rpc rpc;
     private final Routes routes;
     private final AnswerHandler outcomes;
     private final ReplicaChooser replicas;
@@ -53,17 +42,17 @@ final class Attempts {
             String self,
             ShardRoute route,
             EventLoop loop,
-            Calls calls,
+            Rpc rpc,
             Routes routes,
             AnswerHandler outcomes,
             @Nullable ShardEndpoint local) {
         this.self = self;
         this.route = route;
         this.loop = loop;
-        this.calls = calls;
+        this.rpc = rpc;
         this.routes = routes;
         this.outcomes = outcomes;
-        this.replicas = new ReplicaChooser(self, route, calls);
+        this.replicas = new ReplicaChooser(self, route, rpc);
         this.local = local;
     }
 
@@ -143,7 +132,7 @@ final class Attempts {
         write.asked = relayed ? null : target;
         byte[] request = RouterProtocol.request(
                 route.id(), slotOf(write), relayed ? RouterProtocol.FLAG_RELAY : 0, termsOf(write, false), envelope);
-        calls.call(target, RpcMethods.WRITE, request, timeoutNanos, new Answer(write, target) {
+        rpc.call(target, RpcMethods.WRITE, request, timeoutNanos, new Answer(write, target) {
             @Override
             void onResponse(Response response) {
                 if (response.status() == Status.CONFLICT) {
@@ -235,7 +224,7 @@ final class Attempts {
                 read.anyStaleness() ? RouterProtocol.FLAG_LOCAL : 0,
                 termsOf(read, false),
                 QueryCodec.encode(read.query));
-        calls.call(target, RpcMethods.READ, request, timeoutNanos, new Answer(read, target) {
+        rpc.call(target, RpcMethods.READ, request, timeoutNanos, new Answer(read, target) {
             @Override
             void onResponse(Response response) {
                 QueryResult result = response.status() == Status.OK ? QueryCodec.decodeResult(response.body()) : null;
@@ -329,6 +318,10 @@ final class Attempts {
 
         abstract void onFailure(RpcFailure failure);
 
+        private void warnOfMalformed(String part, RuntimeException e) {
+            LOG.warn("{}: cannot decode a {} from node {}: {}", GroupName.of(route.id()), part, target, e.getMessage());
+        }
+
         @Override
         public void success(ByteBuffer answer) {
             Response response;
@@ -338,11 +331,7 @@ final class Attempts {
                     routes.learn(RouterProtocol.decodeClaims(response.body()));
                 }
             } catch (IllegalArgumentException e) {
-                LOG.warn(
-                        "{}: cannot decode a response from node {}: {}",
-                        GroupName.of(route.id()),
-                        target,
-                        e.getMessage());
+                warnOfMalformed("response", e);
                 loop.executeUnlessEnded(() -> onFailure(RpcFailure.NO_ANSWER));
                 return;
             }
@@ -365,11 +354,7 @@ final class Attempts {
                         onResponse(response);
                     }
                 } catch (MalformedMessageException e) {
-                    LOG.warn(
-                            "{}: cannot decode a result from node {}: {}",
-                            GroupName.of(route.id()),
-                            target,
-                            e.getMessage());
+                    warnOfMalformed("result", e);
                     onFailure(RpcFailure.NO_ANSWER);
                 }
             });

@@ -29,7 +29,7 @@ final class ClientSession {
     private static final long SESSION_COMMAND_TIMEOUT_NANOS = 10_000_000_000L;
 
     private final String self;
-    private final ShardRoute route;
+    private final String groupName;
     private final EventLoop loop;
     private final ShardClient client;
     private final SessionWindow window = new SessionWindow();
@@ -38,7 +38,7 @@ final class ClientSession {
 
     ClientSession(String self, ShardRoute route, EventLoop loop, ShardClient client) {
         this.self = self;
-        this.route = route;
+        this.groupName = GroupName.of(route.id());
         this.loop = loop;
         this.client = client;
     }
@@ -54,37 +54,32 @@ final class ClientSession {
             return;
         }
         opening = true;
-        long now = loop.nowNanos();
         // All waiting commands need the session, so a failed request is repeated while any of them is waiting.
-        client.take(new ShardOperation.Write(
-                ShardOperation.NO_SLOT,
-                new Command.OpenSession(self),
-                now,
-                now + SESSION_COMMAND_TIMEOUT_NANOS,
-                new Completion<>() {
-                    @Override
-                    public void success(CommandResult result) {
-                        opening = false;
-                        if (result instanceof CommandResult.SessionOpened opened) {
-                            window.opened(opened);
-                            admitWaiting();
-                        } else {
-                            LOG.error(
-                                    "{}: unexpected result for a request to open a client session: {}",
-                                    GroupName.of(route.id()),
-                                    result);
-                        }
-                    }
+        Completion<CommandResult> completion = Completion.of(this::opened, this::notOpened);
+        client.take(newWrite(new Command.OpenSession(self), SESSION_COMMAND_TIMEOUT_NANOS, completion));
+    }
 
-                    @Override
-                    public void failure(ElastickvException failure) {
-                        opening = false;
-                        LOG.debug("{}: could not open a client session", GroupName.of(route.id()), failure);
-                        if (window.hasWaiting()) {
-                            open();
-                        }
-                    }
-                }));
+    private void opened(CommandResult result) {
+        opening = false;
+        if (result instanceof CommandResult.SessionOpened opened) {
+            window.opened(opened);
+            admitWaiting();
+        } else {
+            LOG.error("{}: unexpected result for a request to open a client session: {}", groupName, result);
+        }
+    }
+
+    private void notOpened(ElastickvException failure) {
+        opening = false;
+        LOG.debug("{}: could not open a client session", groupName, failure);
+        if (window.hasWaiting()) {
+            open();
+        }
+    }
+
+    private ShardOperation.Write newWrite(Command command, long timeoutNanos, Completion<CommandResult> completion) {
+        long now = loop.nowNanos();
+        return new ShardOperation.Write(ShardOperation.NO_SLOT, command, now, now + timeoutNanos, completion);
     }
 
     /**
@@ -109,48 +104,24 @@ final class ClientSession {
             then.run();
             return;
         }
-        long now = loop.nowNanos();
-        client.take(new ShardOperation.Write(
-                ShardOperation.NO_SLOT, new Command.EvictExpired(List.of()), now, now + nanos, new Completion<>() {
-                    @Override
-                    public void success(CommandResult result) {
-                        then.run();
-                    }
-
-                    @Override
-                    public void failure(ElastickvException failure) {
-                        LOG.debug(
-                                "{}: could not close the client session; it will expire when idle",
-                                GroupName.of(route.id()),
-                                failure);
-                        then.run();
-                    }
-                }));
+        Completion<CommandResult> completion = Completion.of(result -> then.run(), failure -> {
+            LOG.debug("{}: could not close the client session; it will expire when idle", groupName, failure);
+            then.run();
+        });
+        client.take(newWrite(new Command.EvictExpired(List.of()), nanos, completion));
     }
 
     /** Sends an empty command that acknowledges all results of a session that is no longer used. */
     private void acknowledgeAll(SessionWindow.Session former) {
-        long now = loop.nowNanos();
-        ShardOperation.Write last = new ShardOperation.Write(
-                ShardOperation.NO_SLOT,
-                new Command.DeleteAll(List.of()),
-                now,
-                now + SESSION_COMMAND_TIMEOUT_NANOS,
-                new Completion<>() {
-                    @Override
-                    public void success(CommandResult result) {
-                        // Nothing is left to do.
-                    }
-
-                    @Override
-                    public void failure(ElastickvException failure) {
-                        LOG.debug(
-                                "{}: could not close client session {}; it will expire when idle",
-                                GroupName.of(route.id()),
-                                former.id,
-                                failure);
-                    }
-                });
+        Completion<CommandResult> completion = Completion.of(
+                result -> {},
+                failure -> LOG.debug(
+                        "{}: could not close client session {}; it will expire when idle",
+                        groupName,
+                        former.id,
+                        failure));
+        ShardOperation.Write last =
+                newWrite(new Command.DeleteAll(List.of()), SESSION_COMMAND_TIMEOUT_NANOS, completion);
         last.sessionId = former.id;
         last.sequence = former.unusedSequence();
         last.ackedBelow = last.sequence;
@@ -270,7 +241,7 @@ final class ClientSession {
     /** Handles the answer that the shard does not know the session. */
     void unknown(long id) {
         if (window.isOpen() && id == window.id()) {
-            LOG.info("{}: client session {} has expired; opening a new session", GroupName.of(route.id()), id);
+            LOG.info("{}: client session {} has expired; opening a new session", groupName, id);
             window.lost();
         }
     }

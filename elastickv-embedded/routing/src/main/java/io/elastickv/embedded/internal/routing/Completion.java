@@ -32,4 +32,19 @@ public interface Completion<T> {
             }
         };
     }
+
+    /** Returns a completion that passes the outcome to one of two functions. */
+    static <T> Completion<T> of(Consumer<T> onSuccess, Consumer<ElastickvException> onFailure) {
+        return new Completion<>() {
+            @Override
+            public void success(T result) {
+                onSuccess.accept(result);
+            }
+
+            @Override
+            public void failure(ElastickvException failure) {
+                onFailure.accept(failure);
+            }
+        };
+    }
 }

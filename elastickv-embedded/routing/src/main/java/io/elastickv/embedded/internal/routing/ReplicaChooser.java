@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.routing;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.command.query.Query;
+import io.elastickv.embedded.internal.transport.Rpc;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -17,14 +18,14 @@ final class ReplicaChooser {
 
     private final String self;
     private final ShardRoute route;
-    private final Attempts.Calls calls;
+    private final Rpc rpc;
     private @Nullable String lastTarget;
     private @Nullable String lastReader;
 
-    ReplicaChooser(String self, ShardRoute route, Attempts.Calls calls) {
+    ReplicaChooser(String self, ShardRoute route, Rpc rpc) {
         this.self = self;
         this.route = route;
-        this.calls = calls;
+        this.rpc = rpc;
     }
 
     /** Returns the node that was tried last, for error messages. */
@@ -44,7 +45,7 @@ final class ReplicaChooser {
     @Nullable
     String reachableLeader() {
         String leader = route.leader();
-        return leader != null && (leader.equals(self) || calls.reaches(leader)) ? leader : null;
+        return leader != null && (leader.equals(self) || rpc.reaches(leader)) ? leader : null;
     }
 
     private @Nullable String readerOfRelieved(ShardOperation.Read read) {
@@ -55,7 +56,7 @@ final class ReplicaChooser {
                 || !relieved.contains(UnsafeBytes.wrap(get.key()))) {
             return null;
         }
-        lastReader = route.replicaAfter(lastReader, node -> node.equals(self) || calls.reaches(node));
+        lastReader = route.replicaAfter(lastReader, node -> node.equals(self) || rpc.reaches(node));
         return lastReader; // Null selects the replica as for any other key.
     }
 
@@ -67,18 +68,18 @@ final class ReplicaChooser {
         if (leader == null || leader.equals(self)) {
             return nextTarget();
         }
-        if (calls.reaches(leader) || operation.attemptsHere % ATTEMPTS_PER_SILENT_LEADER == 0) {
+        if (rpc.reaches(leader) || operation.attemptsHere % ATTEMPTS_PER_SILENT_LEADER == 0) {
             return leader;
         }
         String next = nextTarget();
-        return calls.reaches(next) ? next : leader;
+        return rpc.reaches(next) ? next : leader;
     }
 
     /** Returns the next reachable replica, or simply the next replica if none is reachable. */
     private String nextTarget() {
         String first = nextAfter(lastTarget);
         String next = first;
-        while (next != null && !calls.reaches(next)) {
+        while (next != null && !rpc.reaches(next)) {
             next = nextAfter(next);
             if (next == null || next.equals(first)) {
                 break;

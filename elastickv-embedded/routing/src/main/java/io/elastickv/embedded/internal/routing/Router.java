@@ -14,19 +14,17 @@ import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Owner;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
@@ -51,8 +49,7 @@ public final class Router implements Routes {
     public static final int ALWAYS_ADMITTED = -1;
 
     private final String self;
-    private final Attempts.Calls calls;
-    private final BiConsumer<Integer, RpcHandler> handlers;
+    private final Rpc rpc;
     private final Admission admission;
     private final LongUnaryOperator jitter;
     private final Scheduler scheduler;
@@ -96,48 +93,23 @@ public final class Router implements Routes {
     public Router(Environment environment, String self, Rpc rpc, int maxOperations, long maxBytes) {
         this(
                 self,
-                callsOf(rpc),
-                rpc::register,
+                rpc,
                 maxOperations,
                 maxBytes,
                 bound -> environment.random().nextLong(bound),
                 new SystemScheduler(environment, self));
     }
 
-    private static Attempts.Calls callsOf(Rpc rpc) {
-        return new Attempts.Calls() {
-            @Override
-            public void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
-                rpc.call(peer, method, payload, timeoutNanos, callback);
-            }
-
-            @Override
-            public boolean reaches(String peer) {
-                return rpc.reaches(peer);
-            }
-        };
-    }
-
-    /**
-     * Creates a router that sends requests through {@code calls} and registers its RPC handlers with {@code handlers}.
-     */
-    Router(
-            String self,
-            Attempts.Calls calls,
-            BiConsumer<Integer, RpcHandler> handlers,
-            int maxOperations,
-            long maxBytes,
-            LongUnaryOperator jitter,
-            Scheduler scheduler) {
+    /** Creates a router with the given sources of randomness and time. */
+    Router(String self, Rpc rpc, int maxOperations, long maxBytes, LongUnaryOperator jitter, Scheduler scheduler) {
         this.self = self;
-        this.calls = calls;
-        this.handlers = handlers;
+        this.rpc = rpc;
         this.waiting = new WaitingRoom(self, maxOperations);
         this.versions = new VersionGate(self, maxOperations, scheduler);
         this.jitter = jitter;
         this.scheduler = scheduler;
         this.admission = new Admission(maxOperations, maxBytes);
-        this.server = new RouterServer(self, this, calls, MemoryLimits.HERE.forwardedBytes());
+        this.server = new RouterServer(self, this, rpc, MemoryLimits.HERE.forwardedBytes());
     }
 
     /**
@@ -154,7 +126,7 @@ public final class Router implements Routes {
             book.learn(claims);
             publish(book.table());
         }
-        server.register(handlers);
+        server.register();
         if (!held) {
             waiting.open();
         }
@@ -246,7 +218,7 @@ public final class Router implements Routes {
             more.put(route.id(), route);
             added = more;
         }
-        server.register(handlers);
+        server.register();
     }
 
     /**
@@ -264,7 +236,7 @@ public final class Router implements Routes {
 
     private void newClient(ShardRoute route, EventLoop loop) {
         ShardClient client =
-                new ShardClient(self, route, loop, calls, admission, this, jitter, endpoints.get(route.id()));
+                new ShardClient(self, route, loop, rpc, admission, this, jitter, endpoints.get(route.id()));
         route.client(client);
         String refused = refusal;
         if (refused != null) {
@@ -373,28 +345,29 @@ public final class Router implements Routes {
      * The future never completes if an event loop has ended.
      */
     public CompletableFuture<Void> leaveSessions(long nanos) {
-        RouteTable routes = table;
         List<CompletableFuture<Boolean>> all = new ArrayList<>();
-        for (ShardRoute route : routes == null ? List.<ShardRoute>of() : routes.shards()) {
-            ShardClient client = route.client();
-            if (client != null) {
-                CompletableFuture<Boolean> left = new CompletableFuture<>();
-                all.add(left);
-                client.loop().executeUnlessEnded(() -> client.session().leave(nanos, () -> left.complete(true)));
-            }
+        for (ShardClient client : shardClients()) {
+            CompletableFuture<Boolean> left = new CompletableFuture<>();
+            all.add(left);
+            client.loop().executeUnlessEnded(() -> client.session().leave(nanos, () -> left.complete(true)));
         }
         return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new));
     }
 
+    private List<ShardClient> shardClients() {
+        RouteTable routes = table;
+        return routes == null ? List.of() : clientsOf(routes.shards());
+    }
+
+    private static List<ShardClient> clientsOf(Collection<ShardRoute> routes) {
+        return routes.stream().map(ShardRoute::client).filter(Objects::nonNull).toList();
+    }
+
     /** Makes the blocking calls to the selected shards fail at once, and ends that state for all other shards. */
     public void shedCallers(IntPredicate shards, String reason) {
-        RouteTable routes = table;
-        for (ShardRoute route : routes == null ? List.<ShardRoute>of() : routes.shards()) {
-            ShardClient client = route.client();
-            String own = shards.test(route.id()) ? reason : null;
-            if (client != null) {
-                client.loop().executeUnlessEnded(() -> client.shedCallers(own));
-            }
+        for (ShardClient client : shardClients()) {
+            String own = shards.test(client.route().id()) ? reason : null;
+            client.loop().executeUnlessEnded(() -> client.shedCallers(own));
         }
     }
 
@@ -406,15 +379,8 @@ public final class Router implements Routes {
                 return;
             }
             refusal = reason;
-            RouteTable routes = table;
-            List<ShardRoute> all = new ArrayList<>(added.values());
-            all.addAll(routes == null ? List.of() : routes.shards());
-            for (ShardRoute route : all) {
-                ShardClient client = route.client();
-                if (client != null) {
-                    open.add(client);
-                }
-            }
+            open.addAll(clientsOf(added.values()));
+            open.addAll(shardClients());
             open.addAll(retired);
         }
         waiting.close(reason);

@@ -117,11 +117,6 @@ public final class RouterProtocol {
 
     private RouterProtocol() {}
 
-    /** Encodes a request without wait terms. {@code slot} may be {@link #NO_SLOT}. */
-    public static byte[] request(int shard, int slot, int flags, byte[] body) {
-        return request(shard, slot, flags, WaitTerms.UNSTATED, body);
-    }
-
     /** Encodes a request that may wait in the leader's queue, under the conditions given in {@code terms}. */
     static byte[] request(int shard, int slot, int flags, WaitTerms terms, byte[] body) {
         return ByteWriter.encode(out -> {

@@ -15,15 +15,13 @@ import io.elastickv.embedded.internal.raft.contract.ProposalCallback;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Owner;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Request;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
-import io.elastickv.embedded.internal.transport.EncodedMessage;
 import io.elastickv.embedded.internal.transport.Responder;
+import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
-import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,7 +40,7 @@ final class RouterServer {
 
     private final String self;
     private final Router router;
-    private final Attempts.Calls calls;
+    private final Rpc rpc;
     private final AtomicBoolean registered = new AtomicBoolean();
     /** Bounds the memory of the commands that are being served. */
     private final ByteBound servingBytes;
@@ -52,21 +50,21 @@ final class RouterServer {
      */
     private final ByteBound waitingBytes;
 
-    RouterServer(String self, Router router, Attempts.Calls calls, long maxBytes) {
+    RouterServer(String self, Router router, Rpc rpc, long maxBytes) {
         this.self = self;
         this.router = router;
-        this.calls = calls;
+        this.rpc = rpc;
         this.servingBytes = new ByteBound(maxBytes);
         this.waitingBytes = new ByteBound(maxBytes);
     }
 
     /** Starts serving requests. Idempotent. */
-    void register(BiConsumer<Integer, RpcHandler> handlers) {
+    void register() {
         if (registered.getAndSet(true)) {
             return;
         }
-        handlers.accept(RpcMethods.WRITE, this::write);
-        handlers.accept(RpcMethods.READ, this::read);
+        rpc.register(RpcMethods.WRITE, this::write);
+        rpc.register(RpcMethods.READ, this::read);
     }
 
     private void write(String from, ByteBuffer payload, Responder responder) {
@@ -125,12 +123,6 @@ final class RouterServer {
         public void reply(byte[]... parts) {
             ended();
             responder.reply(parts);
-        }
-
-        @Override
-        public void reply(EncodedMessage answer) {
-            ended();
-            responder.reply(answer);
         }
     }
 
@@ -220,12 +212,12 @@ final class RouterServer {
                 || leader == null
                 || leader.equals(self)
                 || leader.equals(from)
-                || !calls.reaches(leader)) {
+                || !rpc.reaches(leader)) {
             return false;
         }
         // The relay flag is dropped, so that a command is relayed at most once.
         byte[] command = RouterProtocol.request(request.shard(), request.slot(), 0, request.terms(), request.body());
-        calls.call(leader, RpcMethods.WRITE, command, RELAY_TIMEOUT_NANOS, new RpcCallback() {
+        rpc.call(leader, RpcMethods.WRITE, command, RELAY_TIMEOUT_NANOS, new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
                 responder.ended();

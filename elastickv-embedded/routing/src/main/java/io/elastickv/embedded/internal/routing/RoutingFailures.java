@@ -71,8 +71,7 @@ public final class RoutingFailures {
 
     /** Returns the exception for an operation that has reached its deadline. */
     ElastickvException timedOut(ShardOperation operation, boolean hasSession) {
-        boolean maybeApplied =
-                operation instanceof ShardOperation.Write write && (write.maybeApplied || write.attemptPending);
+        boolean maybeApplied = operation.mayHaveTakenEffect();
         if (operation.lastProblem.isEmpty()) {
             boolean busy = operation.attempts == 0 && hasSession;
             operation.overloaded = busy;

@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.command.field.CommandLimits;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.raft.EventLoop;
+import io.elastickv.embedded.internal.transport.Rpc;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongUnaryOperator;
@@ -57,7 +58,7 @@ public final class ShardClient implements EventLoop.Ticker {
             String self,
             ShardRoute route,
             EventLoop loop,
-            Attempts.Calls calls,
+            Rpc rpc,
             Admission admission,
             Routes routes,
             LongUnaryOperator jitter,
@@ -69,8 +70,7 @@ public final class ShardClient implements EventLoop.Ticker {
         this.routes = routes;
         this.jitter = jitter;
         this.failures = new RoutingFailures(self, route);
-        this.attempts =
-                new Attempts(self, route, loop, calls, routes, new AnswerHandler(this, failures, jitter), local);
+        this.attempts = new Attempts(self, route, loop, rpc, routes, new AnswerHandler(this, failures, jitter), local);
         this.pending = new PendingOperations(loop, this);
         this.window = new SendWindow(loop, admission, this::attempt);
         this.session = new ClientSession(self, route, loop, this);
@@ -118,10 +118,7 @@ public final class ShardClient implements EventLoop.Ticker {
     public void take(ShardOperation operation) {
         loop.assertInLoop();
         if (closed) {
-            admission.release(operation);
-            operation.done = true;
-            boolean maybeApplied = operation instanceof ShardOperation.Write write && write.maybeApplied;
-            operation.fail(RoutingFailures.of(maybeApplied, "node " + self + " is closed"));
+            failAsClosed(operation);
             return;
         }
         operation.holder = this;
@@ -155,9 +152,14 @@ public final class ShardClient implements EventLoop.Ticker {
         }
     }
 
+    private void failAsClosed(ShardOperation operation) {
+        operation.done = true;
+        admission.release(operation);
+        operation.fail(RoutingFailures.of(operation.mayHaveTakenEffect(), "node " + self + " is closed"));
+    }
+
     private void shed(ShardOperation operation, String reason) {
-        boolean maybeApplied =
-                operation instanceof ShardOperation.Write write && (write.maybeApplied || write.attemptPending);
+        boolean maybeApplied = operation.mayHaveTakenEffect();
         finish(operation);
         operation.fail(RoutingFailures.of(maybeApplied, failures.where() + ": " + reason));
     }
@@ -165,9 +167,7 @@ public final class ShardClient implements EventLoop.Ticker {
     /** Makes one attempt of an operation that this client holds. Must be called on the event loop. */
     void attempt(ShardOperation operation) {
         loop.assertInLoop();
-        ShardClient owner = ownerOf(operation);
-        if (owner != this) {
-            move(operation, owner);
+        if (moveToOwner(operation)) {
             return;
         }
         long now = loop.nowNanos();
@@ -225,6 +225,15 @@ public final class ShardClient implements EventLoop.Ticker {
         return operation instanceof ShardOperation.Read read && read.dividedBy != null;
     }
 
+    /** Moves the operation and returns true if another shard owns its slot. */
+    private boolean moveToOwner(ShardOperation operation) {
+        ShardClient owner = ownerOf(operation);
+        if (owner != this) {
+            move(operation, owner);
+        }
+        return owner != this;
+    }
+
     private void move(ShardOperation operation, ShardClient owner) {
         pending.remove(operation);
         window.remove(operation);
@@ -241,10 +250,7 @@ public final class ShardClient implements EventLoop.Ticker {
             owner.loop.execute(() -> owner.take(operation));
         } catch (RejectedExecutionException e) {
             // The node is closing, and so are all its clients.
-            boolean maybeApplied = operation instanceof ShardOperation.Write write && write.maybeApplied;
-            operation.done = true;
-            admission.release(operation);
-            operation.fail(RoutingFailures.of(maybeApplied, "node " + self + " is closed"));
+            failAsClosed(operation);
         }
         session.admitWaiting();
         leaveIfDone();
@@ -256,12 +262,8 @@ public final class ShardClient implements EventLoop.Ticker {
                 divideAgain((ShardOperation.Read) operation);
                 return;
             }
-        } else {
-            ShardClient owner = ownerOf(operation);
-            if (owner != this) {
-                move(operation, owner);
-                return;
-            }
+        } else if (moveToOwner(operation)) {
+            return;
         }
         operation.misses++;
         operation.lastProblem = "the slot has moved to another shard, and its new owner is not known yet";
@@ -290,10 +292,7 @@ public final class ShardClient implements EventLoop.Ticker {
                     divideAgain((ShardOperation.Read) operation);
                 }
             } else {
-                ShardClient owner = ownerOf(operation);
-                if (owner != this) {
-                    move(operation, owner);
-                }
+                moveToOwner(operation);
             }
         }
     }
@@ -401,8 +400,7 @@ public final class ShardClient implements EventLoop.Ticker {
             if (operation.done) {
                 continue;
             }
-            boolean maybeApplied = operation instanceof ShardOperation.Write write
-                    && (write.maybeApplied || (write.attemptPending && write.attempts > 0));
+            boolean maybeApplied = operation.mayHaveTakenEffect();
             operation.done = true;
             admission.release(operation);
             window.remove(operation);

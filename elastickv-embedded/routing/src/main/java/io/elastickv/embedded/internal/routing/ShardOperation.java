@@ -98,6 +98,11 @@ abstract class ShardOperation {
         return startNanos - callStartNanos >= LATER_STEP_NANOS;
     }
 
+    /** Returns whether this operation is a write with an attempt whose outcome is pending or unknown. */
+    boolean mayHaveTakenEffect() {
+        return this instanceof Write write && (write.maybeApplied || attemptPending);
+    }
+
     public abstract void fail(ElastickvException failure);
 
     /** A command. */

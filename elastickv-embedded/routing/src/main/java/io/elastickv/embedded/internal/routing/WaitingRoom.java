@@ -99,13 +99,7 @@ final class WaitingRoom {
             if (waiting.isEmpty()) {
                 return;
             }
-            waiting.removeIf(operation -> {
-                boolean late = nowNanos - operation.deadlineNanos >= 0;
-                if (late) {
-                    due.add(operation);
-                }
-                return late;
-            });
+            waiting.removeIf(operation -> nowNanos - operation.deadlineNanos >= 0 && due.add(operation));
         }
         for (Waiting operation : due) {
             operation.completion.failure(new UnavailableException("node " + self + " " + problem.get()));

@@ -17,8 +17,10 @@ import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.raft.ManualLoop;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
+import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
+import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -116,7 +118,10 @@ public final class ClientFixture implements AutoCloseable {
                 "n0",
                 route,
                 manual.loop(),
-                new Attempts.Calls() {
+                new Rpc() {
+                    @Override
+                    public void register(int method, RpcHandler handler) {}
+
                     @Override
                     public void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
                         assertThat(timeoutNanos).isPositive();

@@ -26,7 +26,8 @@ class RouterProtocolTest {
 
     @Test
     void theBytesOfARequestStay() {
-        byte[] bytes = RouterProtocol.request(0x01020304, 16383, RouterProtocol.FLAG_LOCAL, new byte[] {9, 8});
+        byte[] bytes = RouterProtocol.request(
+                0x01020304, 16383, RouterProtocol.FLAG_LOCAL, WaitTerms.UNSTATED, new byte[] {9, 8});
         assertThat(HEX.formatHex(bytes)).isEqualTo("02" + "01020304" + "3fff" + "01" + "0908");
     }
 
@@ -81,8 +82,8 @@ class RouterProtocolTest {
 
     @Test
     void whatIsWrittenIsRead() {
-        Request request =
-                RouterProtocol.decodeRequest(ByteBuffer.wrap(RouterProtocol.request(-7, 5, 3, new byte[] {1})));
+        Request request = RouterProtocol.decodeRequest(
+                ByteBuffer.wrap(RouterProtocol.request(-7, 5, 3, WaitTerms.UNSTATED, new byte[] {1})));
         assertThat(request.shard()).isEqualTo(-7);
         assertThat(request.slot()).isEqualTo(5);
         assertThat(request.flags()).isEqualTo(3);
@@ -144,7 +145,7 @@ class RouterProtocolTest {
 
     @Test
     void anotherVersionIsNamed() {
-        byte[] bytes = RouterProtocol.request(1, 0, 0, new byte[0]);
+        byte[] bytes = RouterProtocol.request(1, 0, 0, WaitTerms.UNSTATED, new byte[0]);
         bytes[0] = 1;
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> RouterProtocol.decodeRequest(ByteBuffer.wrap(bytes)))
@@ -154,7 +155,7 @@ class RouterProtocolTest {
 
     @Test
     void aTruncatedMessageIsRefused() {
-        byte[] request = RouterProtocol.request(1, 0, 0, RouterProtocol.NO_BODY);
+        byte[] request = RouterProtocol.request(1, 0, 0, WaitTerms.UNSTATED, RouterProtocol.NO_BODY);
         for (int length = 0; length < request.length; length++) {
             ByteBuffer cut = ByteBuffer.wrap(request, 0, length);
             assertThatIllegalArgumentException().isThrownBy(() -> RouterProtocol.decodeRequest(cut));

@@ -126,8 +126,7 @@ final class ShardWorld implements AutoCloseable {
         for (int i = 0; i < routerCount; i++) {
             Router router = new Router(
                     "c" + i,
-                    this::call,
-                    (method, handler) -> {},
+                    new RpcStub(this::call, (method, handler) -> {}),
                     100_000,
                     1 << 30,
                     bound -> (long) (random.nextDouble() * bound),

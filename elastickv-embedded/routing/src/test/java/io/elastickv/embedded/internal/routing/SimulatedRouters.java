@@ -3,8 +3,7 @@ package io.elastickv.embedded.internal.routing;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryCodec;
 import io.elastickv.embedded.internal.command.query.QueryResult;
-import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcHandler;
+import io.elastickv.embedded.internal.transport.Rpc;
 import java.nio.ByteBuffer;
 import java.util.function.BiFunction;
 import java.util.function.LongUnaryOperator;
@@ -13,17 +12,7 @@ import java.util.function.LongUnaryOperator;
 public final class SimulatedRouters {
 
     /** The RPC endpoint of a simulated process. */
-    public interface Transport {
-
-        /** Sends a request to another node. */
-        void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback);
-
-        /** Registers the handler for the requests of one method. */
-        void register(int method, RpcHandler handler);
-
-        /** Returns whether this node has a connection to the peer. */
-        boolean reaches(String peer);
-    }
+    public interface Transport extends Rpc {}
 
     private SimulatedRouters() {}
 
@@ -43,18 +32,7 @@ public final class SimulatedRouters {
 
     /** Creates a router that takes all time and randomness from {@code scheduler}. */
     public static Router create(String self, Transport transport, Scheduler scheduler) {
-        Attempts.Calls calls = new Attempts.Calls() {
-            @Override
-            public void call(String peer, int method, byte[] payload, long timeoutNanos, RpcCallback callback) {
-                transport.call(peer, method, payload, timeoutNanos, callback);
-            }
-
-            @Override
-            public boolean reaches(String peer) {
-                return transport.reaches(peer);
-            }
-        };
         LongUnaryOperator jitter = bound -> scheduler.random().nextLong(bound);
-        return new Router(self, calls, transport::register, 1_000, 16 << 20, jitter, scheduler);
+        return new Router(self, transport, 1_000, 16 << 20, jitter, scheduler);
     }
 }

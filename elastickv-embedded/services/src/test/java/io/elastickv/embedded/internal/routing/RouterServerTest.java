@@ -100,8 +100,9 @@ class RouterServerTest {
     @Test
     void aForwardedCommandIsAppliedAndItsResultSent() throws Exception {
         int shard = KeySlot.of(Bytes.utf8("n")) < 8192 ? 0 : 1;
-        Response response =
-                ask(RpcMethods.WRITE, RouterProtocol.request(shard, RouterProtocol.NO_SLOT, 0, increment()));
+        Response response = ask(
+                RpcMethods.WRITE,
+                RouterProtocol.request(shard, RouterProtocol.NO_SLOT, 0, WaitTerms.UNSTATED, increment()));
         assertThat(response.status()).isEqualTo(Status.OK);
         assertThat(ResultCodec.decode(response.body())).isEqualTo(new CommandResult.Incremented(1));
     }
@@ -110,8 +111,9 @@ class RouterServerTest {
     void aForwardedQueryIsAnswered() throws Exception {
         byte[] query = QueryCodec.encode(new Query.Get("key".getBytes(UTF_8)));
         for (int flags : new int[] {0, RouterProtocol.FLAG_LOCAL}) {
-            Response response =
-                    ask(RpcMethods.READ, RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, flags, query));
+            Response response = ask(
+                    RpcMethods.READ,
+                    RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, flags, WaitTerms.UNSTATED, query));
             assertThat(response.status()).isEqualTo(Status.OK);
             QueryResult.Value value = (QueryResult.Value) QueryCodec.decodeResult(response.body());
             assertThat(value.value().value()).isEqualTo("key".getBytes(UTF_8));
@@ -120,7 +122,9 @@ class RouterServerTest {
 
     @Test
     void aShardThatIsNotHereIsNotLedHere() throws Exception {
-        Response response = ask(RpcMethods.WRITE, RouterProtocol.request(99, RouterProtocol.NO_SLOT, 0, increment()));
+        Response response = ask(
+                RpcMethods.WRITE,
+                RouterProtocol.request(99, RouterProtocol.NO_SLOT, 0, WaitTerms.UNSTATED, increment()));
         assertThat(response.status()).isEqualTo(Status.NOT_HERE);
         assertThat(response.leader()).isNull();
     }
@@ -134,10 +138,15 @@ class RouterServerTest {
         });
         done.get(10, TimeUnit.SECONDS);
         byte[] query = QueryCodec.encode(new Query.Get("key".getBytes(UTF_8)));
-        assertThat(ask(RpcMethods.READ, RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, query))
+        assertThat(ask(
+                                RpcMethods.READ,
+                                RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, WaitTerms.UNSTATED, query))
                         .status())
                 .isEqualTo(Status.NOT_HERE);
-        assertThat(ask(RpcMethods.WRITE, RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, increment()))
+        assertThat(ask(
+                                RpcMethods.WRITE,
+                                RouterProtocol.request(
+                                        SHARD, RouterProtocol.NO_SLOT, 0, WaitTerms.UNSTATED, increment()))
                         .leader())
                 .as("not this node")
                 .isNull();
@@ -156,7 +165,8 @@ class RouterServerTest {
             flags.add(handedOn.flags());
             callback.success(ByteBuffer.wrap(answered).asReadOnlyBuffer());
         };
-        byte[] request = RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, RouterProtocol.FLAG_RELAY, increment());
+        byte[] request = RouterProtocol.request(
+                SHARD, RouterProtocol.NO_SLOT, RouterProtocol.FLAG_RELAY, WaitTerms.UNSTATED, increment());
         assertThat(ask(RpcMethods.WRITE, request).body()).containsExactly(5);
         assertThat(flags).as("whoever gets it next keeps it").containsExactly(0);
 
@@ -170,9 +180,10 @@ class RouterServerTest {
     void moreThanThereIsMemoryForIsRefusedUntilSomeIsAnswered() throws Exception {
         Objects.requireNonNull(node.router.route(SHARD)).learn(1_000, "n3");
         List<RpcCallback> asked = new CopyOnWriteArrayList<>();
-        Attempts.Calls leader = (peer, method, payload, timeoutNanos, callback) -> asked.add(callback);
-        new RouterServer("n1", node.router, leader, 10).register(node.handlers::put);
-        byte[] request = RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, RouterProtocol.FLAG_RELAY, increment());
+        RpcStub.Calls leader = (peer, method, payload, timeoutNanos, callback) -> asked.add(callback);
+        new RouterServer("n1", node.router, new RpcStub(leader, node.handlers::put), 10).register();
+        byte[] request = RouterProtocol.request(
+                SHARD, RouterProtocol.NO_SLOT, RouterProtocol.FLAG_RELAY, WaitTerms.UNSTATED, increment());
         for (int i = 0; i < 3; i++) {
             Answer first = new Answer();
             node.handlers.get(RpcMethods.WRITE).handle("n2", ByteBuffer.wrap(request), first);
@@ -190,7 +201,10 @@ class RouterServerTest {
     void whatCannotBeReadIsSaidToBeMalformed() throws Exception {
         assertThat(ask(RpcMethods.WRITE, new byte[] {1, 2}).status()).isEqualTo(Status.MALFORMED);
         assertThat(ask(RpcMethods.READ, new byte[] {7, 0, 0, 0, 0, 0}).status()).isEqualTo(Status.MALFORMED);
-        assertThat(ask(RpcMethods.READ, RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, new byte[] {1, 99}))
+        assertThat(ask(
+                                RpcMethods.READ,
+                                RouterProtocol.request(
+                                        SHARD, RouterProtocol.NO_SLOT, 0, WaitTerms.UNSTATED, new byte[] {1, 99}))
                         .status())
                 .isEqualTo(Status.MALFORMED);
     }
@@ -201,7 +215,9 @@ class RouterServerTest {
         byte[] good = increment();
         for (int i = 0; i < 500; i++) {
             byte[] bad = Arrays.copyOf(good, random.nextInt(good.length));
-            assertThat(ask(RpcMethods.WRITE, RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, bad))
+            assertThat(ask(
+                                    RpcMethods.WRITE,
+                                    RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, WaitTerms.UNSTATED, bad))
                             .status())
                     .isEqualTo(Status.MALFORMED);
         }
@@ -213,8 +229,9 @@ class RouterServerTest {
         node.loop.close();
         // If a request handler throws an exception, the transport reports "no answer" to the sender. The sender then
         // treats the outcome as unknown.
-        assertThatThrownBy(() ->
-                        ask(RpcMethods.WRITE, RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, increment())))
+        assertThatThrownBy(() -> ask(
+                        RpcMethods.WRITE,
+                        RouterProtocol.request(SHARD, RouterProtocol.NO_SLOT, 0, WaitTerms.UNSTATED, increment())))
                 .isInstanceOf(RejectedExecutionException.class);
     }
 }

@@ -68,7 +68,7 @@ public final class StoreFixture implements AutoCloseable {
     private final List<ShardStateMachine> machines = new ArrayList<>();
 
     /** Handles calls to other nodes. Most tests make no such calls. */
-    volatile Attempts.Calls others = (peer, method, payload, timeoutNanos, callback) -> {
+    volatile RpcStub.Calls others = (peer, method, payload, timeoutNanos, callback) -> {
         throw new AssertionError("called " + peer);
     };
 
@@ -78,9 +78,10 @@ public final class StoreFixture implements AutoCloseable {
         loop.start();
         router = new Router(
                 "n1",
-                (peer, method, payload, timeoutNanos, callback) ->
-                        others.call(peer, method, payload, timeoutNanos, callback),
-                handlers::put,
+                new RpcStub(
+                        (peer, method, payload, timeoutNanos, callback) ->
+                                others.call(peer, method, payload, timeoutNanos, callback),
+                        handlers::put),
                 1000,
                 64 << 20,
                 Backoff.RANDOM,

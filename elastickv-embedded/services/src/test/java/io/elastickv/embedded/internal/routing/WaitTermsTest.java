@@ -161,8 +161,8 @@ final class WaitTermsTest {
 
     private static Response forward(StoreFixture leader, Command command) {
         CompletableFuture<byte[]> answer = new CompletableFuture<>();
-        byte[] request =
-                RouterProtocol.request(SLOT < 8192 ? 0 : 1, SLOT, 0, CommandCodec.encode(Envelope.of(command)));
+        byte[] request = RouterProtocol.request(
+                SLOT < 8192 ? 0 : 1, SLOT, 0, WaitTerms.UNSTATED, CommandCodec.encode(Envelope.of(command)));
         leader.handlers.get(RpcMethods.WRITE).handle("n2", ByteBuffer.wrap(request), new Responder() {
             @Override
             public void reply(byte[]... parts) {

@@ -40,9 +40,18 @@ public final class MultiKeyCalls {
     /** The memory that an entry of a result needs in addition to its value. */
     private static final int ENTRY_BYTES = 200;
 
-    /** The values that a read has found so far, and the account that counts them. */
-    private record Found(
-            Map<Bytes, VersionedValue> values, @Nullable CallMemory memory) {
+    /**
+     * A read of several keys, with the values that it has found so far and the account that counts them.
+     *
+     * @param divisible whether the keys may be read at different times. If so, a request whose response would be too
+     *     large is split in half.
+     */
+    private record MultiGet(
+            Requests requests,
+            long deadlineNanos,
+            boolean divisible,
+            Map<Bytes, VersionedValue> values,
+            @Nullable CallMemory memory) {
         long room() {
             return memory == null ? Long.MAX_VALUE : memory.room();
         }
@@ -75,75 +84,53 @@ public final class MultiKeyCalls {
                 return;
             }
             Map<Bytes, VersionedValue> found = new ConcurrentHashMap<>(asked.size());
-            getFrom(
-                    requests,
-                    asked,
-                    !oneSlot,
-                    new Found(found, memory),
-                    deadlineNanos,
-                    ShardCalls.mapped(
-                            done -> {
-                                Map<Bytes, VersionedValue> inOrder = new LinkedHashMap<>(2 * found.size());
-                                for (Bytes key : distinct) {
-                                    VersionedValue value = found.get(key);
-                                    if (value != null) {
-                                        inOrder.put(key, value);
-                                    }
-                                }
-                                return new MultiGetResult(Collections.unmodifiableMap(inOrder), oneSlot);
-                            },
-                            completion));
+            MultiGet get = new MultiGet(requests, deadlineNanos, !oneSlot, found, memory);
+            getFrom(get, asked, completion.afterStep(done -> {
+                Map<Bytes, VersionedValue> inOrder = new LinkedHashMap<>(2 * found.size());
+                for (Bytes key : distinct) {
+                    VersionedValue value = found.get(key);
+                    if (value != null) {
+                        inOrder.put(key, value);
+                    }
+                }
+                completion.success(new MultiGetResult(Collections.unmodifiableMap(inOrder), oneSlot));
+            }));
         });
     }
 
     /**
-     * Reads the keys from their shards and adds the results to {@code found}. A shard may answer that some of the
+     * Reads the keys from their shards and adds the results to {@code get}. A shard may answer that some of the
      * requested keys have moved to another shard. The keys of that request are then grouped by shard again and
      * requested again.
-     *
-     * @param divisible whether the keys may be read at different times. If so, a request whose response would be too
-     *     large is split in half.
      */
-    private static void getFrom(
-            Requests requests,
-            List<byte[]> keys,
-            boolean divisible,
-            Found found,
-            long deadlineNanos,
-            Completion<Boolean> completion) {
-        RouteTable table = requests.openTable();
+    private static void getFrom(MultiGet get, List<byte[]> keys, Completion<Boolean> completion) {
+        RouteTable table = get.requests.openTable();
         Map<ShardRoute, List<byte[]>> parts = ShardCalls.byShard(table, keys);
         Gather<Boolean> gather = new Gather<>(parts.size(), false, completion, () -> true);
         parts.forEach((shard, part) -> {
             Completion<Boolean> end = gather.part(done -> {});
-            long room = found.room();
-            requests.readOfSeveral(table, shard, new Query.GetMany(part, room), deadlineNanos, new Completion<>() {
+            Query query = new Query.GetMany(part, get.room());
+            get.requests.readOfSeveral(table, shard, query, get.deadlineNanos, new Completion<>() {
                 @Override
                 public void success(QueryResult result) {
                     if (result instanceof QueryResult.WrongShard) {
-                        getFrom(requests, part, divisible, found, deadlineNanos, end);
+                        getFrom(get, part, end);
                         return;
                     }
-                    if (result instanceof QueryResult.TooLarge && divisible && part.size() > 1) {
+                    if (result instanceof QueryResult.TooLarge && get.divisible && part.size() > 1) {
                         int half = part.size() / 2;
-                        getFrom(
-                                requests,
-                                part.subList(0, half),
-                                true,
-                                found,
-                                deadlineNanos,
-                                end.afterStep(done -> getFrom(
-                                        requests, part.subList(half, part.size()), true, found, deadlineNanos, end)));
+                        List<byte[]> rest = part.subList(half, part.size());
+                        getFrom(get, part.subList(0, half), end.afterStep(done -> getFrom(get, rest, end)));
                         return;
                     }
-                    if (result instanceof QueryResult.TooLarge && found.memory() != null) {
-                        found.memory().refuse();
+                    if (result instanceof QueryResult.TooLarge && get.memory() != null) {
+                        get.memory().refuse();
                     }
                     if (!(result instanceof QueryResult.Values values)) {
                         end.failure(ShardCalls.unexpected(-1, result));
                         return;
                     }
-                    if (!found.hasRoomFor(values)) {
+                    if (!get.hasRoomFor(values)) {
                         end.failure(new OverloadedException(
                                 "the values do not fit into memory at present; retry later", Duration.ofMillis(10)));
                         return;
@@ -151,7 +138,7 @@ public final class MultiKeyCalls {
                     for (int i = 0; i < part.size(); i++) {
                         StoredValue value = values.values().get(i);
                         if (value != null) {
-                            found.values().put(UnsafeBytes.wrap(part.get(i)), ApiMapping.toApiValue(value));
+                            get.values().put(UnsafeBytes.wrap(part.get(i)), ApiMapping.toApiValue(value));
                         }
                     }
                     end.success(true);

@@ -1,7 +1,6 @@
 package io.elastickv.embedded.internal.client.call;
 
 import io.elastickv.api.Bytes;
-import io.elastickv.api.ElastickvException;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.ReadConsistency;
@@ -28,28 +27,42 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Implements the API's operations on all keys of the store, of a slot, or of one of the spaces of {@link HiddenKeys}.
+ * An instance sends the queries of one call.
  */
 public final class ScanCalls {
 
     private static final int MAX_SCAN_LIMIT = 10_000;
 
-    private ScanCalls() {}
+    private final Requests requests;
+    private final byte space;
+    private final long deadlineNanos;
+
+    private ScanCalls(Requests requests, byte space, long deadlineNanos) {
+        this.requests = requests;
+        this.space = space;
+        this.deadlineNanos = deadlineNanos;
+    }
 
     public static Call<ScanPage> scan(ScanCursor cursor, int limit) {
         return scan(HiddenKeys.VISIBLE, cursor, limit);
     }
 
-    /** Makes a call on a hidden space wait for cluster version 3. */
-    private static <T> Call<T> gated(byte space, Call<T> call) {
+    /** Returns a call that queries a space. A call on a hidden space waits for cluster version 3. */
+    private static <T> Call<T> querying(byte space, BiConsumer<ScanCalls, Completion<T>> start) {
+        Call<T> call = (requests, deadlineNanos, completion) -> requests.whenOpen(
+                deadlineNanos,
+                completion,
+                () -> start.accept(new ScanCalls(requests, space, deadlineNanos), completion));
         return space == HiddenKeys.VISIBLE ? call : ShardCalls.since(ClusterFeature.HIDDEN_KEYS, call);
     }
 
-    private static Query inSpace(byte space, Query query) {
+    private Query inSpace(Query query) {
         return space == HiddenKeys.VISIBLE ? query : new SpaceQuery(space, query);
     }
 
@@ -62,12 +75,7 @@ public final class ScanCalls {
             throw ApiMapping.invalid("scan limit = " + limit + ": must be within 1-" + MAX_SCAN_LIMIT);
         }
         ScanPosition from = positionOf(cursor);
-        return gated(
-                space,
-                (requests, deadlineNanos, completion) -> requests.whenOpen(
-                        deadlineNanos,
-                        completion,
-                        () -> scanFrom(requests, space, from, limit, consistency, deadlineNanos, completion)));
+        return querying(space, (call, completion) -> call.scanFrom(from, limit, consistency, completion));
     }
 
     private static ScanPosition positionOf(ScanCursor cursor) {
@@ -88,8 +96,8 @@ public final class ScanCalls {
             return (requests, deadlineNanos, completion) -> completion.success(new ScanPage(List.of(), from));
         }
         Call<ScanPage> call = scan(space, from, limit);
-        return (requests, deadlineNanos, completion) ->
-                call.start(requests, deadlineNanos, ShardCalls.mapped(page -> within(slots, page), completion));
+        return (requests, deadlineNanos, completion) -> call.start(
+                requests, deadlineNanos, completion.afterStep(page -> completion.success(within(slots, page))));
     }
 
     private static ScanPage within(List<SlotRange> slots, ScanPage page) {
@@ -115,36 +123,17 @@ public final class ScanCalls {
         return ScanCursor.START;
     }
 
-    private static void scanFrom(
-            Requests requests,
-            byte space,
-            ScanPosition from,
-            int limit,
-            ReadConsistency consistency,
-            long deadlineNanos,
-            Completion<ScanPage> completion) {
+    private void scanFrom(ScanPosition from, int limit, ReadConsistency consistency, Completion<ScanPage> completion) {
+        Completion<QueryResult> step = ShardCalls.expecting(QueryResult.Page.class, completion.afterStep(page -> {
+            if (page.keys().isEmpty() && page.nextCursor() != 0) {
+                // An empty page would only cost the caller a round trip.
+                scanFrom(ScanPosition.ofCursor(page.nextCursor()), limit, consistency, completion);
+            } else {
+                completion.success(new ScanPage(ApiMapping.wrapAll(page.keys()), new ScanCursor(page.nextCursor())));
+            }
+        }));
         // A position names a slot instead of a shard, so the position stays valid when the slot moves.
-        requests.read(
-                from.slot(),
-                inSpace(space, new Query.Scan(from.toCursor(), limit)),
-                consistency,
-                deadlineNanos,
-                ShardCalls.expecting(QueryResult.Page.class, completion.afterStep(page -> {
-                    if (page.keys().isEmpty() && page.nextCursor() != 0) {
-                        // An empty page would only cost the caller a round trip.
-                        scanFrom(
-                                requests,
-                                space,
-                                ScanPosition.ofCursor(page.nextCursor()),
-                                limit,
-                                consistency,
-                                deadlineNanos,
-                                completion);
-                        return;
-                    }
-                    completion.success(
-                            new ScanPage(ApiMapping.wrapAll(page.keys()), new ScanCursor(page.nextCursor())));
-                })));
+        requests.read(from.slot(), inSpace(new Query.Scan(from.toCursor(), limit)), consistency, deadlineNanos, step);
     }
 
     public static Call<Long> size() {
@@ -157,67 +146,43 @@ public final class ScanCalls {
 
     /** Counts the keys in slot ranges that do not overlap. */
     public static Call<Long> size(byte space, List<SlotRange> slots) {
-        return gated(
-                space,
-                (requests, deadlineNanos, completion) -> requests.whenOpen(deadlineNanos, completion, () -> {
-                    List<SlotRange> parts = new ArrayList<>();
-                    for (RouteTable.Run run : requests.openTable().runs()) {
-                        slots.stream()
-                                .filter(range -> range.first() <= run.last() && run.first() <= range.last())
-                                .forEach(range -> parts.add(new SlotRange(
-                                        Math.max(range.first(), run.first()), Math.min(range.last(), run.last()))));
-                    }
-                    if (parts.isEmpty()) {
-                        completion.success(0L);
-                        return;
-                    }
-                    long[] total = new long[1];
-                    Gather<Long> gather = new Gather<>(parts.size(), false, completion, () -> total[0]);
-                    for (SlotRange part : parts) {
-                        count(
-                                requests,
-                                space,
-                                part.first(),
-                                part.last(),
-                                0,
-                                deadlineNanos,
-                                gather.part(count -> total[0] += count));
-                    }
-                }));
+        return querying(space, (call, completion) -> {
+            List<SlotRange> parts = new ArrayList<>();
+            for (RouteTable.Run run : call.requests.openTable().runs()) {
+                slots.stream()
+                        .filter(range -> range.first() <= run.last() && run.first() <= range.last())
+                        .forEach(range -> parts.add(new SlotRange(
+                                Math.max(range.first(), run.first()), Math.min(range.last(), run.last()))));
+            }
+            if (parts.isEmpty()) {
+                completion.success(0L);
+                return;
+            }
+            long[] total = new long[1];
+            Gather<Long> gather = new Gather<>(parts.size(), false, completion, () -> total[0]);
+            for (SlotRange part : parts) {
+                call.count(part.first(), part.last(), 0, gather.part(count -> total[0] += count));
+            }
+        });
     }
 
     /** Counts the keys in a range of slots. Each shard reports the last slot that it has counted. */
-    private static void count(
-            Requests requests,
-            byte space,
-            int first,
-            int last,
-            long before,
-            long deadlineNanos,
-            Completion<Long> completion) {
-        requests.read(
-                first,
-                inSpace(space, new Query.CountSlots(first, last)),
-                ReadConsistency.linearizable(),
-                deadlineNanos,
-                ShardCalls.expecting(QueryResult.Counted.class, completion.afterStep(counted -> {
-                    long sum = before + counted.count();
-                    if (counted.last() >= last) {
-                        completion.success(sum);
-                    } else {
-                        count(requests, space, counted.last() + 1, last, sum, deadlineNanos, completion);
-                    }
-                })));
+    private void count(int first, int last, long before, Completion<Long> completion) {
+        Completion<QueryResult> step = ShardCalls.expecting(QueryResult.Counted.class, completion.afterStep(counted -> {
+            long sum = before + counted.count();
+            if (counted.last() >= last) {
+                completion.success(sum);
+            } else {
+                count(counted.last() + 1, last, sum, completion);
+            }
+        }));
+        Query query = inSpace(new Query.CountSlots(first, last));
+        requests.read(first, query, ReadConsistency.linearizable(), deadlineNanos, step);
     }
 
     public static Call<Long> sizeOfSlot(int slot) {
         ApiMapping.checkSlot(slot);
-        return ShardCalls.query(
-                slot,
-                new Query.SlotSize(slot),
-                ReadConsistency.linearizable(),
-                QueryResult.Count.class,
-                QueryResult.Count::count);
+        return ShardCalls.query(slot, new Query.SlotSize(slot), QueryResult.Count.class, QueryResult.Count::count);
     }
 
     public static Call<List<Bytes>> keysOfSlot(int slot, int limit) {
@@ -229,11 +194,7 @@ public final class ScanCalls {
             return (requests, deadlineNanos, completion) -> completion.success(List.of());
         }
         return ShardCalls.query(
-                slot,
-                new Query.SlotKeys(slot, limit),
-                ReadConsistency.linearizable(),
-                QueryResult.Keys.class,
-                keys -> ApiMapping.wrapAll(keys.keys()));
+                slot, new Query.SlotKeys(slot, limit), QueryResult.Keys.class, keys -> ApiMapping.wrapAll(keys.keys()));
     }
 
     public static Call<Optional<Bytes>> randomKey() {
@@ -242,67 +203,45 @@ public final class ScanCalls {
 
     public static Call<Optional<Bytes>> randomKey(byte space) {
         long seed = ThreadLocalRandom.current().nextLong();
-        return gated(
-                space,
-                (requests, deadlineNanos, completion) -> requests.whenOpen(deadlineNanos, completion, () -> {
-                    List<RouteTable.Run> runs =
-                            new ArrayList<>(requests.openTable().runs());
-                    Collections.shuffle(runs, ThreadLocalRandom.current());
-                    randomKeyOf(requests, space, runs, 0, seed, deadlineNanos, completion);
-                }));
+        return querying(space, (call, completion) -> {
+            List<RouteTable.Run> runs =
+                    new ArrayList<>(call.requests.openTable().runs());
+            Collections.shuffle(runs, ThreadLocalRandom.current());
+            call.randomKeyOf(runs, 0, seed, completion);
+        });
     }
 
-    private static void randomKeyOf(
-            Requests requests,
-            byte space,
-            List<RouteTable.Run> runs,
-            int next,
-            long seed,
-            long deadlineNanos,
-            Completion<Optional<Bytes>> completion) {
+    private void randomKeyOf(List<RouteTable.Run> runs, int next, long seed, Completion<Optional<Bytes>> completion) {
         if (next == runs.size()) {
             // Every shard in the routing table has answered that it has no random key to offer. The store may still
             // have keys, because a split may have moved them to a shard that was not asked. A scan visits every slot,
             // so return the first key that a scan finds.
-            ScanPosition start = new ScanPosition(0, 0, 0);
-            scanFrom(
-                    requests,
-                    space,
-                    start,
-                    1,
-                    ReadConsistency.linearizable(),
-                    deadlineNanos,
-                    ShardCalls.mapped(page -> page.keys().stream().findFirst(), completion));
+            Completion<ScanPage> firstKey = completion.afterStep(
+                    page -> completion.success(page.keys().stream().findFirst()));
+            scanFrom(new ScanPosition(0, 0, 0), 1, ReadConsistency.linearizable(), firstKey);
             return;
         }
-        requests.readOfSeveral(
-                null,
-                runs.get(next).owner(),
-                inSpace(space, new Query.RandomKey(seed)),
-                deadlineNanos,
-                ShardCalls.expecting(QueryResult.Keys.class, new Completion<>() {
-                    @Override
-                    public void success(QueryResult.Keys keys) {
-                        if (keys.keys().isEmpty()) {
-                            randomKeyOf(requests, space, runs, next + 1, seed, deadlineNanos, completion);
-                        } else {
-                            completion.success(
-                                    Optional.of(UnsafeBytes.wrap(keys.keys().get(0))));
-                        }
+        ShardRoute asked = runs.get(next).owner();
+        Completion<QueryResult.Keys> step = Completion.of(
+                keys -> {
+                    if (keys.keys().isEmpty()) {
+                        randomKeyOf(runs, next + 1, seed, completion);
+                    } else {
+                        completion.success(
+                                Optional.of(UnsafeBytes.wrap(keys.keys().get(0))));
                     }
-
-                    @Override
-                    public void failure(ElastickvException failure) {
-                        ShardRoute asked = runs.get(next).owner();
-                        if (requests.route(asked.id()) != asked) {
-                            // The shard's slots have moved to another shard in the meantime. The scan that runs after
-                            // all shards have been asked covers those slots.
-                            randomKeyOf(requests, space, runs, next + 1, seed, deadlineNanos, completion);
-                        } else {
-                            completion.failure(failure);
-                        }
+                },
+                failure -> {
+                    if (requests.route(asked.id()) != asked) {
+                        // The shard's slots have moved to another shard in the meantime. The scan that runs after
+                        // all shards have been asked covers those slots.
+                        randomKeyOf(runs, next + 1, seed, completion);
+                    } else {
+                        completion.failure(failure);
                     }
-                }));
+                });
+        Query query = inSpace(new Query.RandomKey(seed));
+        requests.readOfSeveral(null, asked, query, deadlineNanos, ShardCalls.expecting(QueryResult.Keys.class, step));
     }
 
     public static Call<@Nullable Void> clear() {
@@ -347,31 +286,22 @@ public final class ScanCalls {
                 slots.add(slot);
             }
         }
-        Gather<Boolean> gather = new Gather<>(
-                slots.size(),
-                true,
-                new Completion<>() {
-                    @Override
-                    public void success(Boolean done) {
-                        if (left.isEmpty()) {
-                            succeed(completion);
-                        } else {
-                            clear(requests, commandOfSlot, left, true, deadlineNanos, completion);
-                        }
-                    }
-
-                    @Override
-                    public void failure(ElastickvException failure) {
-                        completion.failure(
-                                begun && !(failure instanceof OutcomeUnknownException)
-                                        ? new OutcomeUnknownException(
-                                                "only some of the slots were cleared; repeat the operation to"
-                                                        + " clear the rest. Cause: " + failure.getMessage(),
-                                                failure)
-                                        : failure);
+        Completion<Boolean> round = Completion.of(
+                done -> {
+                    if (left.isEmpty()) {
+                        succeed(completion);
+                    } else {
+                        clear(requests, commandOfSlot, left, true, deadlineNanos, completion);
                     }
                 },
-                () -> true);
+                failure -> completion.failure(
+                        begun && !(failure instanceof OutcomeUnknownException)
+                                ? new OutcomeUnknownException(
+                                        "only some of the slots were cleared; repeat the operation to"
+                                                + " clear the rest. Cause: " + failure.getMessage(),
+                                        failure)
+                                : failure));
+        Gather<Boolean> gather = new Gather<>(slots.size(), true, round, () -> true);
         for (int slot : slots) {
             requests.write(
                     slot,

@@ -31,7 +31,7 @@ public final class ShardCalls {
         return (requests, deadlineNanos, completion) -> requests.whenOpen(
                 deadlineNanos,
                 completion,
-                () -> requests.write(slot, command, bytes, deadlineNanos, expecting(type, mapped(map, completion))));
+                () -> requests.write(slot, command, bytes, deadlineNanos, expecting(type, map, completion)));
     }
 
     /** Returns a call that starts {@code call} only if the given feature is active. See {@link Router#whenActive}. */
@@ -43,26 +43,17 @@ public final class ShardCalls {
                         feature, deadlineNanos, completion, () -> call.start(requests, deadlineNanos, completion)));
     }
 
+    /** Returns a call that sends a linearizable query. */
+    public static <R extends QueryResult, T> Call<T> query(int slot, Query query, Class<R> type, Function<R, T> map) {
+        return query(slot, query, ReadConsistency.linearizable(), type, map);
+    }
+
     public static <R extends QueryResult, T> Call<T> query(
             int slot, Query query, ReadConsistency consistency, Class<R> type, Function<R, T> map) {
         return (requests, deadlineNanos, completion) -> requests.whenOpen(
                 deadlineNanos,
                 completion,
-                () -> requests.read(slot, query, consistency, deadlineNanos, expecting(type, mapped(map, completion))));
-    }
-
-    static <R, T> Completion<R> mapped(Function<R, T> map, Completion<T> completion) {
-        return new Completion<>() {
-            @Override
-            public void success(R result) {
-                completion.success(map.apply(result));
-            }
-
-            @Override
-            public void failure(ElastickvException failure) {
-                completion.failure(failure);
-            }
-        };
+                () -> requests.read(slot, query, consistency, deadlineNanos, expecting(type, map, completion)));
     }
 
     /**
@@ -70,11 +61,16 @@ public final class ShardCalls {
      * {@link #unexpected} returns.
      */
     static <S, R extends S> Completion<S> expecting(Class<R> type, Completion<R> completion) {
+        return expecting(type, Function.identity(), completion);
+    }
+
+    private static <S, R extends S, T> Completion<S> expecting(
+            Class<R> type, Function<R, T> map, Completion<T> completion) {
         return new Completion<>() {
             @Override
             public void success(S result) {
                 if (type.isInstance(result)) {
-                    completion.success(type.cast(result));
+                    completion.success(map.apply(type.cast(result)));
                 } else {
                     completion.failure(unexpected(-1, result));
                 }

@@ -2,7 +2,6 @@ package io.elastickv.embedded.internal.client.call;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Condition;
-import io.elastickv.api.ElastickvException;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.ExpiryCondition;
 import io.elastickv.api.InvalidRequestException.Reason;
@@ -17,7 +16,6 @@ import io.elastickv.embedded.internal.command.CommandResult;
 import io.elastickv.embedded.internal.command.field.ExpiryRule;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
-import io.elastickv.embedded.internal.routing.Completion;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import java.time.Duration;
 import java.util.Objects;
@@ -44,7 +42,6 @@ public final class StoreCalls {
         return ShardCalls.query(
                 KeySlot.of(k),
                 new Query.Describe(k),
-                ReadConsistency.linearizable(),
                 QueryResult.Described.class,
                 r -> !r.exists()
                         ? Optional.empty()
@@ -74,6 +71,14 @@ public final class StoreCalls {
         return put(key, value, PutOptions.defaults().when(condition).expiry(Expiry.keep()), ApiMapping::toApi);
     }
 
+    public static Call<Boolean> putIfAbsent(Bytes key, Bytes value) {
+        return put(key, value, PutOptions.defaults().when(Condition.absent()), CommandResult.Written::applied);
+    }
+
+    public static Call<Optional<VersionedValue>> getAndPut(Bytes key, Bytes value) {
+        return put(key, value, PutOptions.defaults().returnPrevious(), written -> ApiMapping.toApi(written.previous()));
+    }
+
     public static <T> Call<T> delete(
             Bytes key, Condition condition, boolean returnPrevious, Function<CommandResult.Written, T> map) {
         byte[] k = ApiMapping.checkKey(key);
@@ -99,30 +104,21 @@ public final class StoreCalls {
         return (requests, deadlineNanos, completion) -> requests.whenOpen(
                 deadlineNanos,
                 completion,
-                () -> requests.write(slot, command, k.length, deadlineNanos, new Completion<>() {
-                    @Override
-                    public void success(CommandResult result) {
-                        if (result instanceof CommandResult.Incremented incremented) {
-                            completion.success(incremented.value());
-                        } else if (result instanceof CommandResult.NotAnInteger) {
-                            completion.failure(ApiMapping.invalid(
-                                    Reason.NOT_AN_INTEGER,
-                                    "the value of a key in slot " + slot + " is not a decimal 64-bit integer"));
-                        } else if (result instanceof CommandResult.Overflow) {
-                            completion.failure(ApiMapping.invalid(
-                                    Reason.INTEGER_OVERFLOW,
-                                    "adding " + delta + " to a key in slot " + slot
-                                            + " would overflow a 64-bit integer"));
-                        } else {
-                            completion.failure(ShardCalls.unexpected(slot, result));
-                        }
+                () -> requests.write(slot, command, k.length, deadlineNanos, completion.afterStep(result -> {
+                    if (result instanceof CommandResult.Incremented incremented) {
+                        completion.success(incremented.value());
+                    } else if (result instanceof CommandResult.NotAnInteger) {
+                        completion.failure(ApiMapping.invalid(
+                                Reason.NOT_AN_INTEGER,
+                                "the value of a key in slot " + slot + " is not a decimal 64-bit integer"));
+                    } else if (result instanceof CommandResult.Overflow) {
+                        completion.failure(ApiMapping.invalid(
+                                Reason.INTEGER_OVERFLOW,
+                                "adding " + delta + " to a key in slot " + slot + " would overflow a 64-bit integer"));
+                    } else {
+                        completion.failure(ShardCalls.unexpected(slot, result));
                     }
-
-                    @Override
-                    public void failure(ElastickvException failure) {
-                        completion.failure(failure);
-                    }
-                }));
+                })));
     }
 
     public static Call<Boolean> expire(Bytes key, Expiry expiry, ExpiryCondition condition) {
