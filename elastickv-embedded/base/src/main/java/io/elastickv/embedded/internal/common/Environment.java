@@ -164,8 +164,8 @@ public class Environment {
     /** Waits at most {@code millis} for a thread to end. An interrupt does not end the wait, but is preserved. */
     public static void joinUninterruptibly(Thread thread, long millis) {
         boolean interrupted = false;
-        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
-        while (thread.isAlive() && System.nanoTime() - deadline < 0) {
+        long startNanos = System.nanoTime();
+        while (thread.isAlive() && System.nanoTime() - startNanos < TimeUnit.MILLISECONDS.toNanos(millis)) {
             try {
                 thread.join(100);
             } catch (InterruptedException e) {

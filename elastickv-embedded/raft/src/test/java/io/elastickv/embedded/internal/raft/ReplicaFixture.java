@@ -9,6 +9,7 @@ import io.elastickv.embedded.internal.raft.contract.StateMachine;
 import io.elastickv.embedded.internal.raft.core.RaftCore;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.core.model.LogEntry;
+import io.elastickv.embedded.internal.raft.core.model.LogLoss;
 import io.elastickv.embedded.internal.raft.core.model.RaftConfig;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessage;
 import io.elastickv.embedded.internal.raft.core.model.RestoredState;
@@ -79,7 +80,7 @@ public final class ReplicaFixture implements AutoCloseable {
                 List.of(),
                 Configuration.of(List.of(voters)),
                 List.of(),
-                false);
+                LogLoss.NONE);
         core = new RaftCore(
                 configured.apply(RaftConfig.of("n1")),
                 restored,

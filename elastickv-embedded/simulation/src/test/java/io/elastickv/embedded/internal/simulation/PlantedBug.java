@@ -351,7 +351,7 @@ enum PlantedBug {
                 found.cachedTail(),
                 configuration,
                 configurationEntries,
-                found.memoryLost());
+                found.memoryLoss());
     }
 
     private static class Elastic extends Mutation {

@@ -7,6 +7,7 @@ import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.core.model.EntryKind;
 import io.elastickv.embedded.internal.raft.core.model.HardState;
 import io.elastickv.embedded.internal.raft.core.model.LogEntry;
+import io.elastickv.embedded.internal.raft.core.model.LogLoss;
 import io.elastickv.embedded.internal.raft.core.model.RestoredState;
 import io.elastickv.embedded.internal.raft.core.model.TermRun;
 import java.util.ArrayList;
@@ -98,7 +99,7 @@ class RaftLogTest {
                         List.of(entry(5, 2), entry(6, 5)),
                         Configuration.EMPTY,
                         List.of(),
-                        false),
+                        LogLoss.NONE),
                 10_000);
         assertThat(log.termAt(2)).isEqualTo(1);
         assertThat(log.termAt(5)).isEqualTo(2);

@@ -8,6 +8,7 @@ import io.elastickv.embedded.internal.raft.core.model.Effects;
 import io.elastickv.embedded.internal.raft.core.model.EntryKind;
 import io.elastickv.embedded.internal.raft.core.model.HardState;
 import io.elastickv.embedded.internal.raft.core.model.LogEntry;
+import io.elastickv.embedded.internal.raft.core.model.LogLoss;
 import io.elastickv.embedded.internal.raft.core.model.MemberChange;
 import io.elastickv.embedded.internal.raft.core.model.PeerProgress;
 import io.elastickv.embedded.internal.raft.core.model.Proposal;
@@ -533,7 +534,7 @@ class RaftSafetyTest {
                         List.of(entry(4, 1), entry(5, 1)),
                         Configuration.of(List.of("n1", "n2", "n3")),
                         List.of(),
-                        false),
+                        LogLoss.NONE),
                 0,
                 0,
                 new java.util.SplittableRandom(1));
@@ -591,7 +592,7 @@ class RaftSafetyTest {
                         List.of(entry(2, 1)),
                         Configuration.of(List.of("n1", "n2", "n3")),
                         List.of(),
-                        false),
+                        LogLoss.NONE),
                 0,
                 0,
                 new java.util.SplittableRandom(1));
@@ -611,7 +612,7 @@ class RaftSafetyTest {
                         List.of(),
                         Configuration.EMPTY,
                         List.of(),
-                        false))
+                        LogLoss.NONE))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("appliedIndex 3");
     }

@@ -143,7 +143,7 @@ public final class ShardRecovery {
                 List.of(),
                 initial,
                 List.of(),
-                false);
+                LogLoss.NONE);
         return new Recovered(restored, new StartingPoint(SplitHost.FIRST_TERM, List.of(), 0), 0, 0);
     }
 

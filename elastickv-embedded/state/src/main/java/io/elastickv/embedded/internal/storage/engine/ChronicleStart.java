@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.storage.engine;
 
+import io.elastickv.embedded.internal.common.Environment;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.logging.Filter;
 import java.util.logging.Logger;
@@ -82,17 +83,7 @@ final class ChronicleStart {
         thread.setContextClassLoader(ChronicleStart.class.getClassLoader());
         thread.setUncaughtExceptionHandler((failed, e) -> failure.set(e));
         thread.start();
-        boolean interrupted = false;
-        while (thread.isAlive()) {
-            try {
-                thread.join();
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        Environment.joinUninterruptibly(thread, Long.MAX_VALUE);
         if (failure.get() instanceof RuntimeException e) {
             throw e;
         }

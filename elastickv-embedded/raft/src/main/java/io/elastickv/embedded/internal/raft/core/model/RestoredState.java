@@ -60,35 +60,6 @@ public record RestoredState(
         checkConfigurations(firstIndex, lastIndex, configurationEntries);
     }
 
-    /**
-     * Creates the state of a member whose operator has not accepted data loss.
-     *
-     * @param memoryLost whether entries that this member has acknowledged may be missing
-     */
-    public RestoredState(
-            HardState hardState,
-            long firstIndex,
-            long lastIndex,
-            long commitIndex,
-            long appliedIndex,
-            List<TermRun> termRuns,
-            List<LogEntry> cachedTail,
-            Configuration configuration,
-            List<LogEntry> configurationEntries,
-            boolean memoryLost) {
-        this(
-                hardState,
-                firstIndex,
-                lastIndex,
-                commitIndex,
-                appliedIndex,
-                termRuns,
-                cachedTail,
-                configuration,
-                configurationEntries,
-                memoryLost ? new LogLoss(Math.max(1, hardState.term()), false) : LogLoss.NONE);
-    }
-
     /** Returns whether entries that this member has acknowledged may be missing. */
     public boolean memoryLost() {
         return memoryLoss.isLost();
@@ -100,7 +71,8 @@ public record RestoredState(
      * @param configuration the group's initial members, or {@link Configuration#EMPTY} for a member that joins later
      */
     public static RestoredState empty(Configuration configuration) {
-        return new RestoredState(HardState.INITIAL, 1, 0, 0, 0, List.of(), List.of(), configuration, List.of(), false);
+        return new RestoredState(
+                HardState.INITIAL, 1, 0, 0, 0, List.of(), List.of(), configuration, List.of(), LogLoss.NONE);
     }
 
     private static void checkConfigurations(long firstIndex, long lastIndex, List<LogEntry> entries) {
