@@ -41,11 +41,10 @@ final class LossRecovery {
             return;
         }
         try {
-            Set<String> decided = view.members(false);
-            decided.retainAll(seen.lost);
+            Set<String> decided = decided(seen, view);
             if (mayDecide(seen, view)) {
                 decide(seen, view, decided);
-            } else if (!decided.isEmpty() || seen.lost.containsAll(directories(view))) {
+            } else if (isDecided(seen, view)) {
                 context.node().goOnWithout(decided);
             }
         } catch (ElastickvException e) {
@@ -56,14 +55,36 @@ final class LossRecovery {
     }
 
     /**
+     * Returns the absent members that the record has given up. A later instance with such a name is not fenced, and may
+     * be serving on the other side of a partition.
+     */
+    private static Set<String> decided(ClusterRecord record, NodeView view) {
+        Set<String> decided = view.members(false);
+        decided.retainAll(record.lost);
+        view.members().forEach((name, id) -> {
+            if (record.instances.containsKey(id) && !record.lost.contains(name + "@" + id)) {
+                decided.remove(name);
+            }
+        });
+        return decided;
+    }
+
+    private static boolean isDecided(ClusterRecord record, NodeView view) {
+        return !decided(record, view).isEmpty() || record.lost.containsAll(directories(view));
+    }
+
+    /**
      * Returns whether the loss is accepted, and whether all members that still run are on this node's side. Otherwise
      * the network is partitioned, and the other side may have continued.
      */
     private boolean mayDecide(ClusterRecord record, NodeView view) {
         List<Instance> silent = rollCall.silent(record);
+        // A decision removes the silent instances from the record. If they return empty before it is carried out, a
+        // new decision is necessary although nobody is silent.
+        boolean hasLoss = !silent.isEmpty() || (!record.lost.isEmpty() && !isDecided(record, view));
         return record.isRunning(view.cluster())
                 && rollCall.hasEnded(record)
-                && (record.accepted || (context.settings().acceptsLoss() && !silent.isEmpty()))
+                && (record.accepted || (context.settings().acceptsLoss() && hasLoss))
                 && record.members().stream().allMatch(one -> silent.contains(one) || isOnThisSide(one, view));
     }
 
@@ -111,6 +132,7 @@ final class LossRecovery {
                 record.recordLoss("the instances " + named + " had the only replicas of some shards. "
                         + ClusterRecord.remainingCopy(record.backups));
             } else {
+                record.lost.clear();
                 record.lost.addAll(lost);
                 record.lost.addAll(directories(view));
                 record.recordLoss("the instances " + named + " are lost, and the cluster continues from the surviving"
