@@ -96,7 +96,10 @@ final class ClusterRecord {
     /** Whether an operator has accepted the loss that is pending. */
     boolean accepted;
 
-    /** The names of the members without which the surviving members must continue. */
+    /**
+     * The names of the members without which the survivors must continue, and each member at that decision as
+     * {@code name@directory}.
+     */
     final Set<String> lost = new TreeSet<>();
 
     long losses;
@@ -151,9 +154,8 @@ final class ClusterRecord {
     }
 
     void openRollCall() {
+        closeRollCall();
         rollCall = revision + 1;
-        answered.clear();
-        watchedSeconds = 0;
     }
 
     void closeRollCall() {
@@ -209,16 +211,10 @@ final class ClusterRecord {
         lines.add("founder=" + founder);
         former.forEach(id -> lines.add("former=" + id));
         lines.add("high=" + highMillis);
-        instances
-                .values()
-                .forEach(one -> lines.add("instance="
-                        + String.join(
-                                " ",
-                                one.id,
-                                one.name,
-                                one.address,
-                                Boolean.toString(one.arbitrated),
-                                Boolean.toString(one.member))));
+        for (Instance one : instances.values()) {
+            String flags = one.arbitrated + " " + one.member;
+            lines.add("instance=" + String.join(" ", one.id, one.name, one.address, flags));
+        }
         verdicts.lines().forEach(line -> lines.add("verdict=" + line));
         backups.forEach(one -> lines.add("backup=" + one.name + " " + one.takenMillis));
         lines.add("upload=" + upload);
@@ -284,15 +280,12 @@ final class ClusterRecord {
             case "founder" -> founder = value;
             case "former" -> former.add(value);
             case "high" -> highMillis = Long.parseLong(value);
-            case "instance" ->
-                instances.put(
-                        words[0],
-                        new Instance(
-                                words[0],
-                                words[1],
-                                PeerAddress.parse(words[2]).toString(),
-                                Boolean.parseBoolean(words[3]),
-                                Boolean.parseBoolean(words[4])));
+            case "instance" -> {
+                String address = PeerAddress.parse(words[2]).toString();
+                boolean arbitrated = Boolean.parseBoolean(words[3]);
+                boolean member = Boolean.parseBoolean(words[4]);
+                instances.put(words[0], new Instance(words[0], words[1], address, arbitrated, member));
+            }
             case "verdict" -> verdictLines.add(value);
             case "backup" -> backups.add(new Backup(words[0], Long.parseLong(words[1])));
             case "upload" -> upload = value;

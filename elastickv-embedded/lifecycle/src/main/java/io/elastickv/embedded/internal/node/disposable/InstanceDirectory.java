@@ -5,7 +5,6 @@ import io.elastickv.embedded.internal.files.DirectoryLock;
 import io.elastickv.embedded.internal.node.base.NodeEnvironment;
 import io.elastickv.embedded.internal.node.directory.DataDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
-import io.elastickv.embedded.internal.node.disposable.ClusterRecord.State;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.shared.MeetingStore;
 import java.io.IOException;
@@ -197,8 +196,7 @@ public final class InstanceDirectory {
         String cluster = layout.clusterIdText();
         return known != null
                 && (known.former.contains(cluster)
-                        || (known.state == State.RUNNING
-                                && known.cluster.equals(cluster)
+                        || (known.isRunning(cluster)
                                 && known.losses > 0
                                 && !known.instances.containsKey(stored.nodeId())));
     }

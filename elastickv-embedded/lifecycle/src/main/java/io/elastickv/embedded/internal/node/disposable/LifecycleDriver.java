@@ -103,11 +103,8 @@ final class LifecycleDriver {
             node.enter(enter.stage());
             deliver(life -> life.onEntered(enter.stage()));
         } else if (effect instanceof Effect.WriteFinalBackup backup) {
-            backups()
-                    .writeFinal(
-                            backup.cluster(),
-                            backup.instances(),
-                            Duration.ofNanos(Math.max(1, deadlineNanos - context.nanos())));
+            Duration left = Duration.ofNanos(Math.max(1, deadlineNanos - context.nanos()));
+            backups().writeFinal(backup.cluster(), backup.instances(), left);
         } else if (effect instanceof Effect.CancelDrain cancel) {
             cancelDrain(cancel.view());
         } else if (effect instanceof Effect.Fail fail) {

@@ -13,13 +13,13 @@ import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -88,21 +88,15 @@ public final class LossAcceptance {
 
     private @Nullable Answer ask(PeerAddress seed, long nanos) {
         CompletableFuture<Optional<Answer>> result = new CompletableFuture<>();
-        channel.rpc().call(seed, RpcMethods.ACCEPT_LOSS, new byte[0], nanos, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer answer) {
-                try {
-                    result.complete(Optional.of(ReplicaProtocol.answer(answer)));
-                } finally {
-                    result.complete(Optional.empty());
-                }
-            }
-
-            @Override
-            public void failure(RpcFailure failure) {
+        Consumer<ByteBuffer> onAnswer = answer -> {
+            try {
+                result.complete(Optional.of(ReplicaProtocol.answer(answer)));
+            } finally {
                 result.complete(Optional.empty());
             }
-        });
+        };
+        RpcCallback callback = RpcCallback.of(onAnswer, failure -> result.complete(Optional.empty()));
+        channel.rpc().call(seed, RpcMethods.ACCEPT_LOSS, new byte[0], nanos, callback);
         return environment.join(result).orElse(null);
     }
 }

@@ -55,28 +55,20 @@ public final class NodeDeployment {
     private NodeDeployment(NodeAccess access) {
         this.access = access;
         this.config = access.context().config();
+        Environment environment = config.environment();
         this.settings = config.deployment();
         this.node = new RunningNode(access);
-        this.jobs = config.environment().newPool("elastickv-" + config.name() + "-meeting", Environment.UNBOUNDED);
+        this.jobs = environment.newPool("elastickv-" + config.name() + "-meeting", Environment.UNBOUNDED);
         this.readiness = new NewcomerReadiness(access);
         this.startMillis = config.wallMillis().getAsLong();
-        LifecycleContext context =
-                new LifecycleContext(node, settings, config.environment(), config.wallMillis(), jobs);
+        LifecycleContext context = new LifecycleContext(node, settings, environment, config.wallMillis(), jobs);
         MeetingStore place = settings.meetingPlace();
         NodeConfig.Contacts contacts = config.network().contacts();
         RecordStore records = place == null
                 ? null
-                : new RecordStore(
-                        place,
-                        jobs,
-                        config.environment(),
-                        config.wallMillis(),
-                        config.environment().randomHex(16));
-        this.driver = new LifecycleDriver(
-                context,
-                config.name(),
-                records,
-                contacts.discovery() != null || !contacts.listed().isEmpty());
+                : new RecordStore(place, jobs, environment, config.wallMillis(), environment.randomHex(16));
+        boolean hasContacts = contacts.discovery() != null || !contacts.listed().isEmpty();
+        this.driver = new LifecycleDriver(context, config.name(), records, hasContacts);
         this.poller = records == null
                 ? null
                 : new RecordPoller(context, records, driver, NodeDirectory.hasCluster(directory()));

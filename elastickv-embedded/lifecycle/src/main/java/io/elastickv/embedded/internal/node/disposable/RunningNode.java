@@ -36,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -84,12 +85,8 @@ final class RunningNode implements LocalNode {
 
     @Override
     public Instance self() {
-        return new Instance(
-                directory.nodeId(),
-                config.name(),
-                context.channel().localAddress().toString(),
-                arbitrated,
-                false);
+        String address = context.channel().localAddress().toString();
+        return new Instance(directory.nodeId(), config.name(), address, arbitrated, false);
     }
 
     @Override
@@ -156,13 +153,9 @@ final class RunningNode implements LocalNode {
     public void join(String cluster) {
         aimAt(cluster);
         if (joins.compareAndSet(false, true)) {
-            node.entry()
-                    .joinThrough(
-                            this::joinAddresses,
-                            layout ->
-                                    "".equals(target) || layout.clusterIdText().equals(target),
-                            node.open(),
-                            reason -> fail("refused: " + reason));
+            Predicate<ClusterLayout> wanted =
+                    layout -> "".equals(target) || layout.clusterIdText().equals(target);
+            node.entry().joinThrough(this::joinAddresses, wanted, node.open(), reason -> fail("refused: " + reason));
         }
     }
 

@@ -10,7 +10,6 @@ import io.elastickv.embedded.internal.node.replica.NodeContext;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -147,25 +146,13 @@ public final class Abandonment {
         byte[] notice = new Notice(self, clusters).encode();
         List<String> others = peers.others();
         AtomicInteger pending = new AtomicInteger(others.size());
-        for (String peer : others) {
-            rpc.call(peer, RpcMethods.ABANDONED_CLUSTERS, notice, TIMEOUT_NANOS, new RpcCallback() {
-                @Override
-                public void success(ByteBuffer answer) {
-                    ended();
-                }
-
-                @Override
-                public void failure(RpcFailure failure) {
-                    ended();
-                }
-
-                private void ended() {
-                    if (pending.decrementAndGet() == 0) {
-                        then.run();
-                    }
-                }
-            });
-        }
+        Runnable ended = () -> {
+            if (pending.decrementAndGet() == 0) {
+                then.run();
+            }
+        };
+        RpcCallback callback = RpcCallback.of(answer -> ended.run(), failure -> ended.run());
+        others.forEach(peer -> rpc.call(peer, RpcMethods.ABANDONED_CLUSTERS, notice, TIMEOUT_NANOS, callback));
         if (others.isEmpty()) {
             then.run();
         }

@@ -6,7 +6,6 @@ import io.elastickv.embedded.internal.placement.catalog.CatalogDelta;
 import io.elastickv.embedded.internal.placement.catalog.CatalogState;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -15,7 +14,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -172,34 +170,22 @@ public final class CatalogMirror {
             return;
         }
         byte[] request = ByteWriter.encode(out -> out.putLong(present.revision()));
-        questions.since(node, request, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer answer) {
-                asking.remove(node);
-                byte[] bytes = new byte[answer.remaining()];
-                answer.get(bytes);
-                try {
-                    CatalogState later = later(present, bytes);
-                    if (later != null) {
-                        adopt(later);
-                    }
-                } catch (IllegalArgumentException e) {
-                    LOG.warn("node {}: the catalog of node {} cannot be read: {}", self, node, e.getMessage());
-                }
-            }
-
-            @Override
-            public void failure(RpcFailure failure) {
-                asking.remove(node); // The next gossip message triggers a retry.
-            }
-        });
+        // After a failure, the next gossip message triggers a retry.
+        questions.since(
+                node, request, RpcCallback.of(answer -> apply(node, present, answer), failure -> asking.remove(node)));
     }
 
-    private static @Nullable CatalogState later(CatalogState present, byte[] bytes) {
-        if (bytes.length == 0) {
-            return null;
+    private void apply(String node, CatalogState present, ByteBuffer answer) {
+        asking.remove(node);
+        byte[] bytes = new byte[answer.remaining()];
+        answer.get(bytes);
+        try {
+            if (bytes.length > 0) {
+                CatalogDelta delta = CatalogDelta.decode(bytes);
+                adopt((delta.from() == 0 ? CatalogState.EMPTY : present).apply(delta));
+            }
+        } catch (IllegalArgumentException e) {
+            LOG.warn("node {}: the catalog of node {} cannot be read: {}", self, node, e.getMessage());
         }
-        CatalogDelta delta = CatalogDelta.decode(bytes);
-        return (delta.from() == 0 ? CatalogState.EMPTY : present).apply(delta);
     }
 }

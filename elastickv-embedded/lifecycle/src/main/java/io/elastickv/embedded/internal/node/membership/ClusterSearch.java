@@ -6,8 +6,6 @@ import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.transport.Discovered;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -94,27 +92,19 @@ final class ClusterSearch {
     }
 
     private void ask(PeerAddress address) {
-        questions.ask(address, RpcMethods.HELLO, self.asGuest().encode(), TIMEOUT_NANOS, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer answer) {
-                Hello hello = Hello.decode(answer);
-                ClusterLayout layout = hello.layout();
-                if (layout != null && !left.test(layout)) {
-                    finish(layout);
-                    // The other node is in no cluster. Record that answer, unless the other node has the same name as
-                    // this node. The configuration names the node that creates the cluster, and that node waits until
-                    // it has recorded this answer from every discovered node. If two nodes had that name and recorded
-                    // each other's answers, each would create its own cluster.
-                } else if (!hello.name().equals(self.name())) {
-                    inNoCluster.add(address);
-                }
-            }
+        RpcCallback callback =
+                RpcCallback.of(answer -> heard(address, Hello.decode(answer)), failure -> inNoCluster.remove(address));
+        questions.ask(address, RpcMethods.HELLO, self.asGuest().encode(), TIMEOUT_NANOS, callback);
+    }
 
-            @Override
-            public void failure(RpcFailure failure) {
-                inNoCluster.remove(address);
-            }
-        });
+    private void heard(PeerAddress address, Hello hello) {
+        ClusterLayout layout = hello.layout();
+        if (layout != null && !left.test(layout)) {
+            finish(layout);
+        } else if (!hello.name().equals(self.name())) {
+            // If two nodes with the founder's name counted each other's answers, each would found its own cluster.
+            inNoCluster.add(address);
+        }
     }
 
     private void finish(@Nullable ClusterLayout found) {

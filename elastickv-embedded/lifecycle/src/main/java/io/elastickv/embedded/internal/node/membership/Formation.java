@@ -10,7 +10,6 @@ import io.elastickv.embedded.internal.placement.catalog.Member;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -200,21 +199,16 @@ final class Formation {
     }
 
     private void ask(PeerAddress address, BiConsumer<PeerAddress, Hello> heard) {
-        questions.ask(address, RpcMethods.HELLO, helloTo(address).encode(), HELLO_TIMEOUT_NANOS, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer answer) {
-                try {
-                    heard.accept(address, Hello.decode(answer));
-                } catch (IllegalArgumentException e) {
-                    LOG.warn("the answer of {} cannot be read: {}", address, e.getMessage());
-                }
+        Consumer<ByteBuffer> onAnswer = answer -> {
+            try {
+                heard.accept(address, Hello.decode(answer));
+            } catch (IllegalArgumentException e) {
+                LOG.warn("the answer of {} cannot be read: {}", address, e.getMessage());
             }
-
-            @Override
-            public void failure(RpcFailure failure) {
-                // The node is probably not up yet. The next poll retries.
-            }
-        });
+        };
+        // A node that does not answer is probably not up yet. The next poll retries.
+        RpcCallback callback = RpcCallback.of(onAnswer, failure -> {});
+        questions.ask(address, RpcMethods.HELLO, helloTo(address).encode(), HELLO_TIMEOUT_NANOS, callback);
     }
 
     /**
@@ -268,11 +262,8 @@ final class Formation {
         if (!rejections.isEmpty()) {
             return String.join("; ", rejections.values());
         }
-        return self.storageless()
-                ? "no member of a cluster was found at " + seeds
-                : "the cluster has not formed: no answer yet from "
-                        + Stream.concat(unsettled().stream(), pendingCallers.stream())
-                                .toList();
+        return "the cluster has not formed: no answer yet from "
+                + Stream.concat(unsettled().stream(), pendingCallers.stream()).toList();
     }
 
     /** Handles another node's hello request. The request describes its sender just as a response would. */
@@ -443,10 +434,6 @@ final class Formation {
 
     /** Returns the seeds in the canonical form in which hellos are compared. */
     static List<String> ordered(List<PeerAddress> seeds) {
-        TreeSet<String> ordered = new TreeSet<>();
-        for (PeerAddress seed : seeds) {
-            ordered.add(seed.toString());
-        }
-        return List.copyOf(ordered);
+        return seeds.stream().map(PeerAddress::toString).distinct().sorted().toList();
     }
 }

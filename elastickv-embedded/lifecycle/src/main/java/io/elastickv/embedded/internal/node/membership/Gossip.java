@@ -18,12 +18,12 @@ import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.routing.ShardRoute;
 import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -137,19 +137,14 @@ public final class Gossip {
     public void broadcast() {
         byte[] bytes = own().encode();
         for (String peer : peers.others()) {
-            channel.rpc().call(peer, RpcMethods.NODE_STATUS, bytes, TIMEOUT_NANOS, new RpcCallback() {
-                @Override
-                public void success(ByteBuffer answer) {
-                    if (answer.hasRemaining()) {
-                        onStatus(peer, NodeStatus.decode(answer));
-                    }
+            Consumer<ByteBuffer> onAnswer = answer -> {
+                if (answer.hasRemaining()) {
+                    onStatus(peer, NodeStatus.decode(answer));
                 }
-
-                @Override
-                public void failure(RpcFailure cause) {
-                    // The status is sent again soon.
-                }
-            });
+            };
+            // After a failure, the status is sent again soon.
+            RpcCallback callback = RpcCallback.of(onAnswer, failure -> {});
+            channel.rpc().call(peer, RpcMethods.NODE_STATUS, bytes, TIMEOUT_NANOS, callback);
         }
     }
 

@@ -8,7 +8,6 @@ import io.elastickv.embedded.internal.node.membership.JoinProtocol.Join;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -86,21 +85,15 @@ final class Joining {
             asking = true;
             address = members.get(next++ % members.size());
         }
-        questions.ask(address, RpcMethods.JOIN, self.get().encode(), TIMEOUT_NANOS, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer answer) {
-                try {
-                    answered(address, JoinProtocol.answer(answer));
-                } catch (IllegalArgumentException e) {
-                    again("the answer of " + address + " cannot be read: " + e.getMessage());
-                }
+        Consumer<ByteBuffer> onAnswer = answer -> {
+            try {
+                answered(address, JoinProtocol.answer(answer));
+            } catch (IllegalArgumentException e) {
+                again("the answer of " + address + " cannot be read: " + e.getMessage());
             }
-
-            @Override
-            public void failure(RpcFailure failure) {
-                again(address + " does not answer");
-            }
-        });
+        };
+        RpcCallback callback = RpcCallback.of(onAnswer, failure -> again(address + " does not answer"));
+        questions.ask(address, RpcMethods.JOIN, self.get().encode(), TIMEOUT_NANOS, callback);
         return true;
     }
 

@@ -116,11 +116,7 @@ public final class Membership implements Greeting.Members {
                 environment,
                 self,
                 directory == null ? null : directory.nodeId(),
-                layout -> {
-                    if (directory != null) {
-                        directory.saveLayout(layout);
-                    }
-                },
+                directory == null ? layout -> {} : directory::saveLayout,
                 config.wallMillis(),
                 refused);
         this.disposable = config.deployment().disposable();

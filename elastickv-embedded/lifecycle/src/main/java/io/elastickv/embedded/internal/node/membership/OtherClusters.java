@@ -13,7 +13,6 @@ import io.elastickv.embedded.internal.transport.ChannelListener;
 import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.RpcCallback;
-import io.elastickv.embedded.internal.transport.RpcFailure;
 import io.elastickv.embedded.internal.transport.TransportException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -166,26 +165,12 @@ public final class OtherClusters {
                 .build();
         try (NodeChannel channel = config.environment().newChannel(guest, new NoOpListener())) {
             channel.start();
-            Hello hello = config.environment()
-                    .get(
-                            call(
-                                    channel,
-                                    stranger,
-                                    RpcMethods.HELLO,
-                                    self.asGuest().encode(),
-                                    Hello::decode),
-                            2 * TIMEOUT_NANOS);
+            byte[] question = self.asGuest().encode();
+            Hello hello = await(call(channel, stranger, RpcMethods.HELLO, question, Hello::decode));
             ClusterLayout other = hello.layout();
             if (other != null && directory.hasLeft(other)) {
-                config.environment()
-                        .get(
-                                call(
-                                        channel,
-                                        stranger,
-                                        RpcMethods.ABANDONED_CLUSTERS,
-                                        abandonment.noticeOf(other),
-                                        answer -> true),
-                                2 * TIMEOUT_NANOS);
+                byte[] notice = abandonment.noticeOf(other);
+                await(call(channel, stranger, RpcMethods.ABANDONED_CLUSTERS, notice, answer -> true));
                 return null;
             }
             return other != null
@@ -234,7 +219,7 @@ public final class OtherClusters {
                 .toList();
         for (CompletableFuture<NodeStatus> answer : answers) {
             try {
-                NodeStatus status = config.environment().get(answer, 2 * TIMEOUT_NANOS);
+                NodeStatus status = await(answer);
                 boolean isMember = other.members().stream()
                         .anyMatch(member -> status.nodeId().equals(other.nodeIdOf(member.name())));
                 if (isMember && status.shards().values().stream().anyMatch(NodeStatus.Shard::leads)) {
@@ -247,24 +232,18 @@ public final class OtherClusters {
         return false;
     }
 
+    private <T> T await(CompletableFuture<T> answer) throws InterruptedException, ExecutionException, TimeoutException {
+        return config.environment().get(answer, 2 * TIMEOUT_NANOS);
+    }
+
     private static <T> CompletableFuture<T> call(
             NodeChannel channel, PeerAddress address, int method, byte[] question, Function<ByteBuffer, T> decoding) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
-        channel.rpc().call(address, method, question, TIMEOUT_NANOS, new RpcCallback() {
-            @Override
-            public void success(ByteBuffer payload) {
-                try {
-                    answer.complete(decoding.apply(payload));
-                } catch (RuntimeException e) {
-                    answer.completeExceptionally(e);
-                }
-            }
-
-            @Override
-            public void failure(RpcFailure failure) {
-                answer.completeExceptionally(new IllegalStateException(failure.toString()));
-            }
-        });
+        CompletableFuture<ByteBuffer> reply = new CompletableFuture<>();
+        // The reply is valid only during the callback, so the decoding is attached before the request is sent.
+        CompletableFuture<T> answer = reply.thenApply(decoding);
+        RpcCallback callback = RpcCallback.of(
+                reply::complete, failure -> reply.completeExceptionally(new IllegalStateException(failure.toString())));
+        channel.rpc().call(address, method, question, TIMEOUT_NANOS, callback);
         return answer;
     }
 
