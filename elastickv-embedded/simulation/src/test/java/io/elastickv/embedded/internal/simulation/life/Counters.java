@@ -8,20 +8,17 @@ import io.elastickv.api.ElastickvException;
 import io.elastickv.api.NotAppliedException;
 import io.elastickv.api.VersionedValue;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 
 /**
- * Increments and reads counters through any instance, and checks the results. A call must see every increment that
- * ended before the call began, no two increments return the same value, and no counter exceeds the increments that may
- * have taken effect. Only a recorded loss lets a counter go back.
+ * Increments and reads counters through any instance, and checks the results. Each counter must have a linearizable
+ * {@link CounterHistory}, and may go back only after a recorded loss.
  */
 final class Counters {
-    static final String LOST_WRITE = "an acknowledged write is missing";
+
     static final String TWO_CLUSTERS = "two clusters serve";
 
     /** With up to three shards, each shard has at least one of these keys. */
@@ -30,9 +27,7 @@ final class Counters {
 
     private static final class Counter {
         final Bytes key;
-        final Set<Long> returned = new HashSet<>();
-        long least;
-        long most;
+        final CounterHistory history = new CounterHistory();
         long version;
 
         Counter(String key) {
@@ -44,9 +39,6 @@ final class Counters {
 
     /** The clusters in the order in which they first served. */
     private final List<String> clusters = new ArrayList<>();
-
-    /** Changes whenever the counters may have gone back. */
-    private int epoch;
 
     private boolean nextClusterLosesWrites;
 
@@ -65,6 +57,13 @@ final class Counters {
                 this::keepCalling);
     }
 
+    /** Calls an instance steadily until the life ends. No call may fail. */
+    void requireService(Instance instance) {
+        call(instance, life.pick(counters), life.chance(2))
+                .thenAccept(served -> life.check(served || instance.isDead(), () -> "a call fails on " + instance));
+        instance.after(life.between(0, 20 * MILLI), () -> requireService(instance));
+    }
+
     /** Increments or reads every counter. The result tells whether all calls have succeeded. */
     CompletableFuture<Boolean> callAll(Instance instance, boolean writes) {
         return counters.stream()
@@ -80,10 +79,14 @@ final class Counters {
     }
 
     private void forgetWrites() {
-        epoch++;
+        counters.forEach(counter -> counter.history.lose());
+    }
+
+    /** Must be called at the end of the life. */
+    void checkHistories() {
         for (Counter counter : counters) {
-            counter.least = 0;
-            counter.returned.clear();
+            String violation = counter.history.end();
+            life.check(violation == null, () -> violation + " of " + counter.key.toUtf8());
         }
     }
 
@@ -103,22 +106,20 @@ final class Counters {
         private final Instance instance;
         private final Counter counter;
         private final boolean writes;
-        private final long least;
+        private final CounterHistory.Call outcome;
         private final long leastVersion;
-        private final int firstEpoch = epoch;
         private final int knownClusters = clusters.size();
 
         Call(Instance instance, Counter counter, boolean writes) {
             this.instance = instance;
             this.counter = counter;
             this.writes = writes;
-            this.least = counter.least;
+            this.outcome = counter.history.begin(writes);
             this.leastVersion = counter.version;
         }
 
         CompletableFuture<Boolean> send() {
             AsyncKeyValueStore store = instance.node.asyncStore();
-            counter.most += writes ? 1 : 0;
             CompletableFuture<Long> result = writes
                     ? store.increment(counter.key, 1)
                     : store.get(counter.key)
@@ -127,8 +128,8 @@ final class Counters {
                 Throwable failure = thrown instanceof CompletionException ? thrown.getCause() : thrown;
                 if (failure == null && !instance.isDead() && !instance.excused) {
                     check(value);
-                } else if (failure instanceof NotAppliedException) {
-                    counter.most -= writes && !instance.isDead() ? 1 : 0;
+                } else if (failure instanceof NotAppliedException && !instance.isDead()) {
+                    outcome.refused();
                 } else if (failure != null && !(failure instanceof ElastickvException)) {
                     life.threads.fail(failure);
                 }
@@ -160,13 +161,8 @@ final class Counters {
             String call =
                     ": " + instance + (writes ? " increments " : " reads ") + counter.key.toUtf8() + " = " + value;
             life.check(clusters.indexOf(cluster) + 1 >= knownClusters, () -> TWO_CLUSTERS + call);
-            life.check(value <= counter.most, () -> "a write was repeated or comes from elsewhere" + call);
-            if (firstEpoch == epoch) {
-                life.check(
-                        writes ? value > least && counter.returned.add(value) : value >= least,
-                        () -> LOST_WRITE + call + " after " + least);
-                counter.least = Math.max(counter.least, value);
-            }
+            String violation = outcome.returned(value);
+            life.check(violation == null, () -> violation + call);
         }
     }
 }

@@ -25,7 +25,7 @@ enum Founding {
             builder.seeds(all);
         } else if (this == DISCOVERY) {
             builder.discovery(() -> all).founder("m1");
-        } else if (machine > 1) {
+        } else if (this == JOIN && machine > 1) {
             builder.join(all.get(0));
         }
     }

@@ -1,10 +1,18 @@
 package io.elastickv.embedded.internal.simulation.life;
 
+import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.api.ClusterEvent;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.NodeInfo;
+import io.elastickv.api.Readiness;
+import io.elastickv.api.ShardInfo;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.SimulatedBuilder;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
@@ -14,12 +22,23 @@ import io.elastickv.embedded.internal.simulation.process.SimulatedProcess;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** One process of the simulated application, which starts a node through the public builder. */
 final class Instance extends SimulatedProcess {
+    private static final Bytes KEY = Bytes.utf8("key");
+
     final Life life;
     final int machine;
+
+    /** Overrides the settings of the life. */
+    Consumer<Elastickv> settings;
 
     /** Null until the builder has returned. */
     @Nullable
@@ -50,21 +69,27 @@ final class Instance extends SimulatedProcess {
     @Nullable
     Path leftFiles;
 
+    private final List<ClusterEvent> events = new ArrayList<>();
     private long stoppedClockNanos;
 
-    Instance(Life life, int machine, Path files) {
+    Instance(Life life, int machine, Path files, Consumer<Elastickv> settings) {
         super(
                 life.network,
                 "m" + machine,
                 files,
-                life.between(-life.maxClockErrorMillis, life.maxClockErrorMillis + 1),
+                life.clockShiftMillis + life.between(-life.maxClockErrorMillis, life.maxClockErrorMillis + 1),
                 life.random.split());
         this.life = life;
         this.machine = machine;
+        this.settings = settings;
     }
 
     static String endpointOf(int machine) {
         return addressOf(machine) + ":" + Elastickv.DEFAULT_PORT;
+    }
+
+    String endpoint() {
+        return endpointOf(machine);
     }
 
     String address() {
@@ -79,9 +104,10 @@ final class Instance extends SimulatedProcess {
         life.trace(this + " starts");
         Elastickv builder = SimulatedBuilder.in(this)
                 .address(address(), Elastickv.DEFAULT_PORT)
-                .meetingPlace(database.new Connection(this))
-                .shards(life.shards)
-                .backups(life.backupInterval, 2);
+                .shards(life.shards);
+        if (life.hasMeetingPlace) {
+            builder.meetingPlace(database.new Connection(this)).backups(life.backupInterval, 2);
+        }
         if (life.usesVolumes) {
             life.founding.configure(builder, machine);
         } else {
@@ -109,6 +135,7 @@ final class Instance extends SimulatedProcess {
         } else if (life.fixesDirectories) {
             builder.dataDirectory(temporaryDirectory().resolve("data"));
         }
+        settings.accept(builder);
         soon(() -> {
             try {
                 node = builder.start();
@@ -121,11 +148,85 @@ final class Instance extends SimulatedProcess {
     }
 
     private void onEvent(ClusterEvent event) {
+        events.add(event);
         if (event instanceof ClusterEvent.NodeFailed failed) {
             failure = failed.reason();
         } else if (event instanceof ClusterEvent.MajorityLost || event instanceof ClusterEvent.MajorityRestored) {
             reportsOutage = event instanceof ClusterEvent.MajorityLost;
         }
+    }
+
+    <E extends ClusterEvent> List<E> events(Class<E> type) {
+        return events.stream().filter(type::isInstance).map(type::cast).toList();
+    }
+
+    /** Makes a blocking call in this process for a script, and passes its result or exception on. */
+    <T> T ask(Function<ElastickvNode, T> call) {
+        life.awaitClosely(() -> node != null || failure != null);
+        assertThat(node).as(failure).isNotNull();
+        CompletableFuture<T> result = CompletableFuture.supplyAsync(() -> call.apply(node), this::soon);
+        for (int millis = 1; !result.isDone(); millis++) {
+            assertThat(millis).as("a call on %s does not end", this).isLessThan(500);
+            life.threads.sleep(millis * MILLI);
+        }
+        try {
+            return result.join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        }
+    }
+
+    void tell(Consumer<ElastickvNode> call) {
+        ask(own -> {
+            call.accept(own);
+            return true;
+        });
+    }
+
+    /** Writes the key that the scripts use. The blocking store would park its thread outside the simulation. */
+    void write(String value) {
+        tell(own -> join(own.asyncStore().put(KEY, Bytes.utf8(value))));
+    }
+
+    VersionedValue entry() {
+        return ask(own -> join(own.asyncStore().get(KEY))).orElseThrow();
+    }
+
+    String read() {
+        return entry().value().toUtf8();
+    }
+
+    String clusterId() {
+        return ask(own -> own.cluster().clusterId());
+    }
+
+    List<String> members() {
+        return ask(own -> own.cluster().nodes()).stream()
+                .filter(NodeInfo::member)
+                .map(NodeInfo::name)
+                .toList();
+    }
+
+    /** Returns the voters of each shard. */
+    List<List<String>> replicas() {
+        return ask(own -> own.cluster().shards()).stream()
+                .map(ShardInfo::replicas)
+                .toList();
+    }
+
+    Readiness readiness() {
+        return ask(own -> own.cluster().readiness(own.name(), Duration.ofSeconds(1)));
+    }
+
+    void awaitReady() {
+        tell(own -> own.awaitReady(Duration.ofSeconds(60)));
+    }
+
+    /** Waits until the node gives a reason with all these parts for not being ready. */
+    void awaitProblem(String... parts) {
+        life.eventually(() -> assertThatThrownBy(() -> tell(own -> own.awaitReady(Duration.ofNanos(1))))
+                .isInstanceOf(UnavailableException.class)
+                .hasMessageContainingAll(parts));
     }
 
     /** Runs the platform's readiness probe. */

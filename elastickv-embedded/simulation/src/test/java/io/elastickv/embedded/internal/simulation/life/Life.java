@@ -4,6 +4,7 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
 import io.elastickv.api.ElastickvException;
+import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.internal.simulation.process.MemoryFiles;
 import io.elastickv.embedded.internal.simulation.process.VirtualNetwork;
 import io.elastickv.embedded.internal.simulation.process.VirtualThreads;
@@ -16,6 +17,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -48,15 +50,24 @@ final class Life {
     /** The running processes of the application. */
     final List<Instance> instances = new ArrayList<>();
 
-    final Founding founding;
-    final boolean generatesSecret;
-    final int shards;
-    final boolean acceptsLoss;
-    final boolean leaseReads;
-    final boolean namesMachines;
-    final boolean fixesDirectories;
-    final long maxClockErrorMillis;
-    final Duration backupInterval;
+    // A script may change these settings before it starts an instance.
+    Founding founding;
+    boolean generatesSecret;
+    int shards;
+    boolean acceptsLoss;
+    boolean leaseReads;
+    boolean namesMachines;
+    boolean fixesDirectories;
+    long maxClockErrorMillis;
+    Duration backupInterval;
+    boolean hasMeetingPlace = true;
+
+    /** Further settings for new machines. A restarted process keeps those of its machine. */
+    Consumer<Elastickv> settings = builder -> {};
+
+    /** Added to the wall clocks of new processes. */
+    long clockShiftMillis;
+
     final List<Episode> episodes = new ArrayList<>();
 
     /** Whether the operator follows the advice of a node that reports an outage. */
@@ -104,6 +115,7 @@ final class Life {
             try {
                 counters.keepCalling();
                 script.run();
+                counters.checkHistories();
             } catch (AssertionError e) {
                 threads.fail(e);
             } finally {
@@ -129,19 +141,28 @@ final class Life {
     // ---- the platform
 
     List<Instance> startSome(int count) {
-        return Stream.generate(() -> start(++machines, MemoryFiles.create(null)))
-                .limit(count)
-                .toList();
+        return Stream.generate(() -> start(builder -> {})).limit(count).toList();
+    }
+
+    Instance start(Consumer<Elastickv> further) {
+        return start(++machines, MemoryFiles.create(null), settings.andThen(further));
+    }
+
+    /** Starts instances, and waits until the cluster has settled. */
+    List<Instance> startSettled(int count) {
+        List<Instance> added = startSome(count);
+        settle();
+        return added;
     }
 
     /** Ends a process, and starts the application again on the same machine. */
     Instance restart(Instance old, boolean keepsFiles) {
         old.end();
-        return start(old.machine, keepsFiles ? old.leftFiles : MemoryFiles.create(null));
+        return start(old.machine, keepsFiles ? old.leftFiles : MemoryFiles.create(null), old.settings);
     }
 
-    private Instance start(int machine, Path files) {
-        Instance instance = new Instance(this, machine, files);
+    private Instance start(int machine, Path files, Consumer<Elastickv> further) {
+        Instance instance = new Instance(this, machine, files, further);
         started.add(instance);
         instances.add(instance);
         instance.start(database, false);
@@ -150,9 +171,19 @@ final class Life {
 
     /** Starts a process that the platform does not manage. */
     Instance startOutsider(SimulatedDatabase place, boolean storageless) {
-        Instance instance = new Instance(this, ++machines, MemoryFiles.create(null));
+        return startOutsider(place, storageless, builder -> {});
+    }
+
+    Instance startOutsider(SimulatedDatabase place, boolean storageless, Consumer<Elastickv> further) {
+        Instance instance = new Instance(this, ++machines, MemoryFiles.create(null), settings.andThen(further));
         started.add(instance);
         instance.start(place, storageless);
+        return instance;
+    }
+
+    /** Takes an instance from the platform, which then neither calls nor restarts the instance. */
+    Instance unmanage(Instance instance) {
+        instances.remove(instance);
         return instance;
     }
 
@@ -205,9 +236,21 @@ final class Life {
         }
     }
 
+    /** Waits until the assertions hold and their calls succeed. */
+    void eventually(Runnable assertions) {
+        await("an assertion does not come true", 60 * SECOND, () -> {
+            try {
+                assertions.run();
+                return null;
+            } catch (AssertionError | ElastickvException e) {
+                return e.toString();
+            }
+        });
+    }
+
     /** Returns within a millisecond of the moment at which the condition holds. */
     void awaitClosely(BooleanSupplier condition) {
-        for (int i = 0; i < 20_000 && !condition.getAsBoolean(); i++) {
+        for (int i = 0; i < 40_000 && !condition.getAsBoolean(); i++) {
             threads.sleep(MILLI);
         }
         check(condition.getAsBoolean(), () -> "the awaited moment does not come");
@@ -275,6 +318,12 @@ final class Life {
     void isolate(List<Instance> some) {
         trace(some + " are cut off");
         network.isolate(some.stream().map(Instance::address).toList());
+    }
+
+    /** Cuts an instance off from the other instances and from the meeting place. */
+    void isolateCompletely(Instance instance) {
+        isolate(List.of(instance));
+        instance.databaseFault = SimulatedDatabase.Fault.DOWN;
     }
 
     // ---- randomness and reporting

@@ -69,10 +69,9 @@ final class LifeChecks {
             if (instance.stopping || instance.unreadiness != null) {
                 return instance + ": " + (instance.stopping ? "the process is stopping" : instance.unreadiness);
             }
-            if (!isListed(instance)
-                    || !life.database
-                            .values("cluster")
-                            .contains(instance.node.cluster().clusterId())) {
+            String cluster = instance.node.cluster().clusterId();
+            if (life.hasMeetingPlace
+                    && !(isListed(instance) && life.database.values("cluster").contains(cluster))) {
                 return instance + " is not in the record";
             }
             names.add(instance.node.name());

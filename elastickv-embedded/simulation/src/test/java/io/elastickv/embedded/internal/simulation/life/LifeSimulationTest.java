@@ -18,10 +18,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs whole lives of a cluster on the production node. {@code -Dsim.lives} and {@code -Dsim.first} select the seeds,
- * and {@code -Dsim.seed} runs one seed and prints its events.
+ * and {@code -Dsim.seed} runs one seed and prints its events. The interfaces add the {@linkplain Scripts scripted
+ * lives}.
  */
 @Tag("simulation")
-class LifeSimulationTest {
+class LifeSimulationTest implements FormationScripts, HandOverScripts, LossScripts, NewcomerScripts, VolumeLossScripts {
     @BeforeAll
     static void prepare() {
         InstanceLogs logs = new InstanceLogs();
@@ -69,7 +70,7 @@ class LifeSimulationTest {
 
     @Test
     void findsAnUnreportedLoss() {
-        assertFound(Life.Bug.DISK_GOES_BACK, Episode.CRASH, Counters.LOST_WRITE);
+        assertFound(Life.Bug.DISK_GOES_BACK, Episode.CRASH, CounterHistory.LOST_WRITE);
     }
 
     @Test

@@ -31,6 +31,9 @@ final class SimulatedDatabase {
 
     final Map<String, byte[]> streams = new TreeMap<>();
 
+    /** Whether reading a stream fails, while the record stays available. */
+    boolean streamsAreUnreadable;
+
     private final Life life;
     private MeetingPlace.@Nullable Entry record;
 
@@ -146,8 +149,8 @@ final class SimulatedDatabase {
         @Override
         public InputStream readStream(String name) throws IOException {
             byte[] bytes = call(() -> streams.get(name));
-            if (bytes == null) {
-                throw new IOException("there is no stream " + name);
+            if (bytes == null || streamsAreUnreadable) {
+                throw new IOException("the stream " + name + " cannot be read");
             }
             return new ByteArrayInputStream(bytes);
         }

@@ -6,9 +6,12 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +36,7 @@ public final class VirtualNetwork {
 
     private final SplittableRandom random;
     private final Map<String, Integer> sides = new HashMap<>();
+    private final Set<List<String>> cuts = new HashSet<>();
     private int partitions;
 
     public VirtualNetwork(VirtualThreads threads, SplittableRandom random) {
@@ -51,12 +55,20 @@ public final class VirtualNetwork {
         hosts.forEach(host -> sides.put(host, partitions));
     }
 
+    /** Separates two hosts, which both still reach the other hosts. */
+    public void cut(String one, String other) {
+        cuts.add(List.of(one, other));
+        cuts.add(List.of(other, one));
+    }
+
     public void heal() {
+        cuts.clear();
         sides.clear();
     }
 
     boolean connects(PeerAddress from, PeerAddress to) {
-        return Objects.equals(sides.get(from.host()), sides.get(to.host()));
+        return Objects.equals(sides.get(from.host()), sides.get(to.host()))
+                && (cuts.isEmpty() || !cuts.contains(List.of(from.host(), to.host())));
     }
 
     long delayNanos() {

@@ -1,0 +1,250 @@
+package io.elastickv.embedded.internal.simulation.life;
+
+import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
+import static io.elastickv.embedded.internal.simulation.life.Scripts.AFTER;
+import static io.elastickv.embedded.internal.simulation.life.Scripts.BEFORE;
+import static io.elastickv.embedded.internal.simulation.life.Scripts.PATIENCE;
+import static io.elastickv.embedded.internal.simulation.life.Scripts.script;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elastickv.api.Bytes;
+import io.elastickv.api.ClusterEvent;
+import io.elastickv.api.ElastickvException;
+import io.elastickv.api.InvalidRequestException;
+import io.elastickv.embedded.internal.node.EmbeddedNode;
+import io.elastickv.embedded.internal.node.NodeInspection;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Scripted lives with crashes and partitions of disposable instances, up to the loss of all instances. */
+interface LossScripts {
+
+    @Test
+    default void ofTwoInstancesOnlyTheOneThatReachesTheMeetingPlaceContinues() {
+        script(life -> {
+            life.leaseReads = true;
+            List<Instance> all = life.startSettled(2);
+            Instance winner = all.get(0);
+            Instance loser = all.get(1);
+            loser.write(BEFORE);
+
+            life.isolateCompletely(loser);
+            life.eventually(() -> assertThat(winner.read()).isEqualTo(BEFORE));
+            winner.write(AFTER);
+            loser.databaseFault = SimulatedDatabase.Fault.NONE;
+            assertThatThrownBy(loser::read).isInstanceOf(ElastickvException.class);
+            life.eventually(() -> assertThat(winner.members()).containsExactly("m1"));
+            life.eventually(() -> assertThat(loser.readiness().missing()).isNotEmpty());
+
+            life.settle();
+            life.eventually(() -> assertThat(loser.readiness().missing()).isEmpty());
+            assertThat(winner.replicas()).allMatch(voters -> voters.size() == 2);
+            winner.end();
+            life.eventually(() -> assertThat(loser.read()).isEqualTo(AFTER));
+        });
+    }
+
+    @Test
+    default void aCrashedInstanceLeavesNothingBehindAndTheLastOneResumesItsDirectory() {
+        script(life -> {
+            List<Instance> all = life.startSettled(3);
+            all.get(0).write(BEFORE);
+            all.get(0).end();
+            life.settle();
+            life.stopAndWait(List.of(all.get(1)));
+            life.eventually(() -> assertThat(life.database.values("instance")).hasSize(1));
+
+            Instance resumed = life.restart(all.get(2), true);
+            resumed.awaitReady();
+            assertThat(resumed.read()).isEqualTo(BEFORE);
+
+            // This directory still lists its node as a member.
+            Instance returned = life.restart(all.get(0), true);
+            life.settle();
+            assertThat(returned.read()).isEqualTo(BEFORE);
+        });
+    }
+
+    @Test
+    default void theTemporaryDirectoryOfAReplacedInstanceIsDeleted() {
+        script(life -> {
+            life.namesMachines = false;
+            life.fixesDirectories = false;
+            life.startSettled(1);
+            Instance crashed = life.startSettled(1).get(0);
+            crashed.end();
+            life.eventually(() -> assertThat(life.database.values("instance")).hasSize(1));
+            Path left = dataDirectoryIn(crashed.leftFiles);
+
+            life.restart(crashed, true);
+
+            life.eventually(() -> assertThat(left).doesNotExist());
+            life.settle();
+        });
+    }
+
+    @Test
+    default void aStartWithoutTheMeetingPlaceFailsAndKeepsTheTemporaryDirectory() {
+        script(life -> {
+            life.fixesDirectories = false;
+            Instance blind = life.unmanage(life.restart(life.startSettled(1).get(0), true));
+            blind.databaseFault = SimulatedDatabase.Fault.DOWN;
+
+            life.eventually(() -> assertThat(blind.failure).contains("only the meeting place can tell"));
+
+            life.restart(blind, true);
+            life.settle();
+        });
+    }
+
+    @Test
+    default void aSurvivorStopsUntilAnOperatorAcceptsTheLossAndTheLostInstancesCannotReturn() {
+        script(life -> {
+            List<Instance> all = life.startSettled(3);
+            Instance survivor = all.get(0);
+            assertThatThrownBy(() -> survivor.tell(node -> node.admin().acceptLoss(PATIENCE)))
+                    .isInstanceOf(InvalidRequestException.class);
+
+            all.subList(1, 3).forEach(lost -> life.isolateCompletely(life.unmanage(lost)));
+            life.eventually(() ->
+                    assertThat(survivor.events(ClusterEvent.MajorityLost.class)).isNotEmpty());
+            assertThat(survivor.events(ClusterEvent.MajorityLost.class).get(0).description())
+                    .contains("elastickv accept-loss --seeds " + survivor.endpoint());
+            assertThat(survivor.readiness().missing()).isNotEmpty();
+            survivor.databaseFault = SimulatedDatabase.Fault.DOWN;
+            assertThatThrownBy(() -> survivor.tell(node -> node.admin().acceptLoss(Duration.ofSeconds(1))))
+                    .hasMessageContaining("the meeting place is unavailable");
+            survivor.databaseFault = SimulatedDatabase.Fault.NONE;
+
+            life.checks.lossIsAllowed = true;
+            Instance tool = life.startOutsider(life.database, true, builder -> builder.seeds(survivor.endpoint()));
+            tool.tell(node -> assertThat(node.admin().acceptLoss(PATIENCE)).contains("m2"));
+            life.eventually(() -> survivor.write(AFTER));
+            life.eventually(() -> assertThat(survivor.readiness().missing()).isEmpty());
+            assertThat(survivor.node.statistics().acceptedLosses()).isEqualTo(1);
+            assertThat(survivor.events(ClusterEvent.LossAccepted.class)).hasSize(1);
+
+            all.get(1).databaseFault = SimulatedDatabase.Fault.NONE;
+            life.heal();
+            life.eventually(() -> assertThat(all.get(1).failure).isNotNull());
+            assertThat(survivor.read()).isEqualTo(AFTER);
+        });
+    }
+
+    @Test
+    default void afterTheLossOfAllInstancesTheNewestBackupContinuesAutomatically() {
+        script(life -> {
+            life.acceptsLoss = true;
+            life.backupInterval = Duration.ofSeconds(1);
+            Instance old = life.startSettled(1).get(0);
+            old.write(BEFORE);
+            long writtenNanos = life.now();
+            life.eventually(() -> assertThat(old.node.statistics().backupAge().orElseThrow())
+                    .isLessThan(Duration.ofNanos(life.now() - writtenNanos).minusMillis(100)));
+            life.isolateCompletely(old);
+            old.write(AFTER);
+            long version = old.entry().version();
+            old.end();
+            life.allowLoss();
+
+            // The first call waits for the roll call and the restore, which take longer than the call's timeout.
+            Instance next = life.startSome(2).get(0);
+            next.tell(node -> node.store().transact(transaction -> transaction.get(Bytes.utf8("a"))));
+            assertThat(next.read()).isEqualTo(BEFORE);
+            assertThat(next.entry().version()).isGreaterThan(version);
+            assertThat(next.node.statistics().acceptedLosses()).isEqualTo(1);
+            life.settle();
+
+            life.restart(old, true);
+            life.settle();
+        });
+    }
+
+    @Test
+    default void aDamagedFinalBackupIsNotSkippedWithoutAnOperator() {
+        script(life -> {
+            for (String value : List.of(BEFORE, AFTER)) {
+                life.startSettled(1).get(0).write(value);
+                life.stopAndWait(life.all());
+            }
+            byte[] newest = life.database.streams.get(
+                    life.database.values("backup").get(1).split(" ")[0]);
+            newest[newest.length / 2] ^= 1;
+
+            Instance next = life.startSome(1).get(0);
+            next.awaitProblem("final backup is missing or damaged");
+            assertThat(next.events(ClusterEvent.MajorityLost.class)).isNotEmpty();
+
+            life.allowLoss();
+            life.settle();
+            assertThat(next.read()).isEqualTo(BEFORE);
+            assertThat(next.node.statistics().acceptedLosses()).isEqualTo(1);
+        });
+    }
+
+    @Test
+    default void continuesWhenLostInstancesReturnEmptyBetweenTheDecisionAndTheRecovery() {
+        script(life -> {
+            List<Instance> all = loseTwoAndDelayTheRecovery(life);
+
+            all.subList(1, 3).forEach(lost -> life.restart(lost, false));
+            life.pass(5 * SECOND);
+
+            life.settle();
+        });
+    }
+
+    @Test
+    default void anAcceptedLossDoesNotCoverALaterInstanceWithTheSameName() {
+        script(life -> {
+            List<Instance> all = loseTwoAndDelayTheRecovery(life);
+            Instance survivor = all.get(0);
+            Instance returned = life.restart(all.get(1), false);
+            life.pass(5 * SECOND);
+            life.heal();
+            life.awaitClosely(() -> NodeInspection.leadsCatalog((EmbeddedNode) survivor.node));
+            life.instances.forEach(instance -> instance.databaseFault = SimulatedDatabase.Fault.DOWN);
+            life.pass(20 * SECOND);
+            assertThat(life.database.values("lost")).contains("m2");
+            assertThat(survivor.replicas()).allMatch(voters -> voters.size() == 2);
+            life.checks.lossIsAllowed = false;
+
+            life.isolate(List.of(returned));
+            life.pass(3 * SECOND);
+            life.instances.forEach(instance -> instance.databaseFault = SimulatedDatabase.Fault.NONE);
+            life.pass(10 * SECOND);
+
+            assertThat(life.serving(life.all())).isEqualTo(1);
+            life.settle();
+        });
+    }
+
+    /** Destroys two of three instances. The survivor records the loss, and then loses its meeting place. */
+    private static List<Instance> loseTwoAndDelayTheRecovery(Life life) {
+        life.acceptsLoss = true;
+        List<Instance> all = life.startSettled(3);
+        life.allowLoss();
+        all.subList(1, 3).forEach(Instance::end);
+        life.pass(15 * SECOND);
+        life.awaitClosely(() -> life.database.number("losses") > 0);
+        all.get(0).databaseFault = SimulatedDatabase.Fault.DOWN;
+        return all;
+    }
+
+    private static Path dataDirectoryIn(Path parent) {
+        try (Stream<Path> all = Files.list(parent)) {
+            return all.filter(path -> Files.exists(path.resolve("wal")))
+                    .findFirst()
+                    .orElseThrow();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}
