@@ -10,29 +10,23 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
-import io.elastickv.api.InvalidRequestException;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.DisposableCluster;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.MeetingPlace;
-import io.elastickv.embedded.SteadyLoad;
 import io.elastickv.embedded.StorageEngine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the orderly life of disposable nodes: starting, rollouts, scaling, and stopping all instances. */
+/** Tests starting and stopping disposable nodes. {@code HandOverScripts} simulates further scenarios. */
 final class HandOverIT {
 
     private static final Bytes KEY = Bytes.utf8("key");
@@ -82,80 +76,6 @@ final class HandOverIT {
     }
 
     @Test
-    @Tag("ci")
-    void callersNoticeNeitherRolloutsNorScalingEvenWithoutTheMeetingPlace() throws IOException {
-        try (DisposableCluster cluster = new DisposableCluster(root, builder -> {})) {
-            List<ElastickvNode> old = cluster.startReady(3);
-            ElastickvNode staying = old.get(0);
-            try (SteadyLoad load = new SteadyLoad(staying)) {
-                load.awaitProgress();
-                ElastickvNode newcomer = cluster.startReady(1).get(0);
-                assertThat(newcomer.cluster().shards())
-                        .allSatisfy(shard -> assertThat(shard.replicas()).doesNotContain(newcomer.name()));
-                cluster.stop(List.of(old.get(1)));
-                assertThat(staying.cluster().shards())
-                        .allSatisfy(shard -> assertThat(shard.replicas()).contains(newcomer.name()));
-                load.awaitProgress();
-
-                cluster.blind(staying);
-                cluster.stop(List.of(old.get(2), newcomer));
-                assertThat(staying.cluster().shards())
-                        .allSatisfy(shard -> assertThat(shard.replicas()).containsExactly(staying.name()));
-                await().during(Duration.ofSeconds(12))
-                        .atMost(PATIENCE)
-                        .until(() -> staying.store().get(KEY).isEmpty());
-                cluster.heal(staying);
-
-                cluster.startReady(2);
-                load.stopAndCheck("a rollout and scaling from 3 to 1 to 3");
-            }
-            assertThat(cluster.record().lines().filter(line -> line.startsWith("instance=")))
-                    .hasSize(3);
-            assertThat(staying.cluster().nodes()).hasSize(3);
-        }
-    }
-
-    @Test
-    @Tag("ci")
-    void aNodeWhoseDrainEndedWhileItWasDownJoinsAgainWithItsDirectory() {
-        try (DisposableCluster cluster =
-                new DisposableCluster(root, builder -> builder.replaceDeadNodesAfter(Duration.ofHours(1)))) {
-            List<ElastickvNode> nodes = cluster.startReady(3);
-            ElastickvNode staying = nodes.get(0);
-            String name = nodes.get(2).name();
-            cluster.crash(nodes.get(2));
-            staying.admin().drainNode(name, PATIENCE);
-
-            ElastickvNode restarted = cluster.start(name, cluster.directoryOf(name), builder -> {});
-
-            await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(staying.cluster().shards())
-                            .allSatisfy(shard -> assertThat(shard.replicas()).contains(name)));
-            restarted.awaitReady(PATIENCE);
-        }
-    }
-
-    /** This test waits for as long as a restarted node takes a drain for its own interrupted stop. */
-    @Test
-    @Tag("extended")
-    void anOperatorCanDrainANodeThatHasRestartedWithItsDirectory() {
-        try (DisposableCluster cluster = new DisposableCluster(root, builder -> builder.shards(1))) {
-            ElastickvNode crashed = cluster.startReady(1).get(0);
-            String name = crashed.name();
-            cluster.crash(crashed);
-            cluster.start(name, cluster.directoryOf(name), builder -> {}).awaitReady(PATIENCE);
-            ElastickvNode staying = cluster.startReady(1).get(0);
-            Callable<Boolean> isMember = () -> staying.cluster().nodes().stream()
-                    .anyMatch(node -> node.member() && node.name().equals(name));
-            await().during(Duration.ofSeconds(3)).atMost(PATIENCE).until(isMember);
-
-            staying.admin().drainNode(name, PATIENCE);
-
-            await().during(Duration.ofSeconds(5)).atMost(Duration.ofSeconds(30)).until(() -> !isMember.call());
-        }
-    }
-
-    @Test
     void aNodeChoosesItsNameAndDeletesItsTemporaryDirectory() throws IOException {
         MeetingPlace place = MeetingPlace.directory(root);
         List<Path> before = temporaryDirectories();
@@ -198,32 +118,6 @@ final class HandOverIT {
             return all.filter(path -> path.getFileName().toString().startsWith("elastickv-instance-"))
                     .toList();
         }
-    }
-
-    @Test
-    void aClusterWithVolumesWritesBackupsAndKeepsOnlyTheNewest() throws IOException {
-        MeetingPlace place = MeetingPlace.directory(root.resolve("meeting"));
-        Set<String> seen = new HashSet<>();
-        try (ElastickvNode node = Elastickv.builder()
-                .name("n1")
-                .port(0)
-                .dataDirectory(root.resolve("n1"))
-                .storage(StorageEngine.HEAP)
-                .meetingPlace(place)
-                .backups(Duration.ofSeconds(1), 1)
-                .start()) {
-            node.store().put(KEY, Bytes.utf8("value"));
-            await().atMost(PATIENCE).until(() -> {
-                List<String> streams = place.streams();
-                seen.addAll(streams);
-                return seen.size() >= 2 && streams.size() == 1;
-            });
-            assertThat(node.statistics().backupAge()).isPresent();
-            assertThatThrownBy(() -> node.admin().acceptLoss(PATIENCE))
-                    .isInstanceOf(InvalidRequestException.class)
-                    .hasMessageContaining("goOnWithout");
-        }
-        assertThat(root.resolve("n1").resolve("wal")).isNotEmptyDirectory();
     }
 
     @Test

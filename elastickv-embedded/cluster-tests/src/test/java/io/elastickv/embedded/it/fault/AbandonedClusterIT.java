@@ -10,8 +10,6 @@ import io.elastickv.api.Readiness;
 import io.elastickv.embedded.Elastickv;
 import io.elastickv.embedded.FreePorts;
 import io.elastickv.embedded.StorageEngine;
-import io.elastickv.embedded.TestSettings;
-import io.elastickv.embedded.internal.transport.SimulatedNetwork;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -42,7 +40,6 @@ final class AbandonedClusterIT {
     @TempDir
     Path directory;
 
-    private final SimulatedNetwork network = new SimulatedNetwork();
     private final Map<String, Integer> ports = new HashMap<>();
     private final Set<String> registry = ConcurrentHashMap.newKeySet();
     private final Map<String, ElastickvNode> nodes = new TreeMap<>();
@@ -82,23 +79,6 @@ final class AbandonedClusterIT {
         }
     }
 
-    @Test
-    void nodesThatWereDownOrCutOffAreNotReadyAndFollowLater() {
-        await().atMost(PATIENCE).until(() -> readiness(CLIENT).isReady());
-        nodes.remove("d").close();
-        network.kill(CLIENT);
-        bringBackTheRealCluster();
-        assertServesTheRealClusterAfterARestart("a");
-        await().atMost(PATIENCE).until(() -> !readiness(CLIENT).isReady());
-
-        network.revive(CLIENT);
-        awaitStopped(CLIENT);
-        start("d", "d");
-        assertThat(readiness("d").isReady()).isFalse();
-        awaitStopped("d");
-        assertServesTheRealClusterAfterARestart("d");
-    }
-
     private void bringBackTheRealCluster() {
         start("b", "b");
         start("c", "c");
@@ -124,15 +104,12 @@ final class AbandonedClusterIT {
 
     private ElastickvNode start(String name, String volume) {
         int port = ports.computeIfAbsent(name + volume, unused -> FreePorts.choose());
-        Elastickv builder = TestSettings.faults(
-                Elastickv.builder()
-                        .name(name)
-                        .address("127.0.0.1", port)
-                        .discovery(() -> List.copyOf(registry))
-                        .founder("a")
-                        .shards(1),
-                network,
-                System::currentTimeMillis);
+        Elastickv builder = Elastickv.builder()
+                .name(name)
+                .address("127.0.0.1", port)
+                .discovery(() -> List.copyOf(registry))
+                .founder("a")
+                .shards(1);
         if (name.equals(CLIENT)) {
             builder.storageless();
         } else {

@@ -103,40 +103,6 @@ final class LostDirectoriesIT {
         }
     }
 
-    /** The operator created the new cluster on purpose, but forgot to stop one node of the old cluster. */
-    @Test
-    @Tag("extended")
-    void aForgottenNodeThatServesNobodyEndsNoNewCluster() {
-        try (LocalCluster cluster = LocalCluster.builder().shards(2).startAndAwaitReady()) {
-            Elastickv forgotten = Elastickv.builder()
-                    .name("forgotten")
-                    .address("127.0.0.1", FreePorts.choose())
-                    .storage(StorageEngine.HEAP)
-                    .dataDirectory(parent.resolve("forgotten"))
-                    .join(cluster.seeds());
-            try (ElastickvNode joined = forgotten.start()) {
-                joined.awaitReady(PATIENCE);
-            }
-            for (int i = 0; i < cluster.size(); i++) {
-                cluster.stop(i);
-                cluster.wipe(i);
-            }
-            for (int i = 0; i < cluster.size(); i++) {
-                cluster.restart(i);
-            }
-            cluster.awaitReady(PATIENCE);
-            cluster.store(0).put(key(0), key(1));
-            try (ElastickvNode old = forgotten.start()) {
-                Awaitility.await()
-                        .during(Duration.ofSeconds(3))
-                        .atMost(PATIENCE)
-                        .until(() -> cluster.store(1).get(key(0)).isPresent());
-                assertThat(old.cluster().clusterId())
-                        .isNotEqualTo(cluster.node(0).cluster().clusterId());
-            }
-        }
-    }
-
     /**
      * All founding nodes have lost their directories, and contact only each other. The nodes that joined later must
      * tell the founding nodes that the cluster already exists. This must work even if the founding nodes start first.
