@@ -268,7 +268,8 @@ public final class Membership implements Greeting.Members {
      * @return the resulting layout, or null if the cluster has not formed yet
      */
     public @Nullable ClusterLayout roster(ClusterLayout.Roster roster) {
-        return identities.roster(roster);
+        threads.assertOnControlThread();
+return identities.roster(roster);
     }
 
     /** Updates the local replica of a shard after the shard's configuration has changed. */
