@@ -62,8 +62,15 @@ import org.jspecify.annotations.Nullable;
 public final class NodeServices {
     private static final long EXPORT_EXPIRY_MILLIS = 1_000;
 
-    /** The executors for the bodies of transactions and functions, and for the handlers of queue listeners. */
-    public record ApplicationThreads(Executor bodies, Executor handlers) {}
+    /**
+     * The executors for application code that may block.
+     *
+     * @param bodies runs functions, and the transactions that declare their keys
+     * @param transactions runs the other asynchronous transactions
+     * @param handlers runs the handlers of queue listeners
+     * @param subscribers calls the subscribers of topics
+     */
+    public record ApplicationThreads(Executor bodies, Executor transactions, Executor handlers, Executor subscribers) {}
 
     final NodeCoordination coordination;
     final Functions functions;
@@ -89,14 +96,20 @@ public final class NodeServices {
         NodeConfig config = context.config();
         Callbacks callbacks = context.callbacks();
         ApplicationThreads application = config.environment()
-                .adapt(ApplicationThreads.class, new ApplicationThreads(callbacks.functions(), callbacks.executor()));
+                .adapt(
+                        ApplicationThreads.class,
+                        new ApplicationThreads(
+                                callbacks.functions(),
+                                context.threads().callbacks(),
+                                callbacks.executor(),
+                                callbacks.listening()));
         String self = config.name();
         this.context = context;
         this.coordinators = new Coordinators(config.wallMillis());
         Store plain = new Store(
                 context.router(), callbacks.completing(), config.calls().requestTimeout());
         Transactions transactions =
-                new Transactions(plain, coordinators, context.threads().callbacks(), application.bodies());
+                new Transactions(plain, coordinators, application.transactions(), application.bodies());
         CallExecutor executor = transactions.executor();
         this.store = plain.with(transactions);
         Executor threads = callbacks.own();
@@ -114,7 +127,7 @@ public final class NodeServices {
                 config.wallMillis()));
         this.resolver = new Resolver(background);
         this.polls = new ChangePolls(background, callbacks.listening(), context.clusterId());
-        this.messages = new NodeMessages(self, store, polls, context.rpc(), threads, callbacks.listening());
+        this.messages = new NodeMessages(self, store, polls, context.rpc(), threads, application.subscribers());
         this.maps = new MapServices(
                 polls, backups, executor, new SizeBounds(self, background), threads, application.bodies());
         this.coordination = new NodeCoordination(
