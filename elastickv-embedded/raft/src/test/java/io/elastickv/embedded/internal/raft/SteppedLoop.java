@@ -19,11 +19,6 @@ public final class SteppedLoop {
         return loop;
     }
 
-    /** Returns the time of the loop's first alarm, but at most {@code latestNanos}. */
-    public long nextAlarmNanos(long latestNanos) {
-        return loop.nextAlarmNanos(latestNanos);
-    }
-
     /** Runs one iteration, and returns whether more work is pending. */
     public boolean iterate() {
         return loop.iterate();

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Periodically sends random administrative requests, such as splits, merges and moves, to the placement driver. */
+/** Sends random administrative requests, such as splits, merges and moves, to the placement driver. */
 final class AdminRequests {
 
     private static final int MANY_SHARDS = 5;
@@ -34,6 +34,20 @@ final class AdminRequests {
                 begin();
             }
         });
+    }
+
+    /** Moves a replica. If the target already has one, may remove the replica instead, and the planner restores it. */
+    void move(int shard, Node from, Node to) {
+        DriverProbe placement = randomDriver();
+        if (placement == null) {
+            return;
+        }
+        if (to.replica(shard) == null) {
+            placement.ask(new PlacementRequest.Move(shard, from.name, to.name));
+        } else if (simulation.scenario.replicas >= 3 && !simulation.scenario.losesData()) {
+            // Two voters would not survive a loss that happens while the request is in flight.
+            placement.ask(new PlacementRequest.Remove(shard, from.name));
+        }
     }
 
     private @Nullable DriverProbe randomDriver() {

@@ -55,8 +55,8 @@ record Fault(int number, Kind kind, long atNanos, int node, boolean hitsLeader, 
         /** The operator moves a replica of a random group to another node. */
         MOVE;
 
-        /** Returns whether the fault needs the {@link Operator}, which runs only in scenarios with fixed shards. */
-        boolean needsOperator() {
+        /** Returns whether the fault occurs only in scenarios without splits and merges. */
+        boolean needsFixedShards() {
             return this == BIT_FLIP || this == WIPE || this == MOVE;
         }
 

@@ -142,8 +142,7 @@ final class FaultInjector {
             }
             case MOVE -> {
                 if (noneIsDamaged()) {
-                    simulation.operator.move(
-                            random.nextInt(simulation.scenario.groups), node.number, other.number, lasts);
+                    simulation.move(random.nextInt(simulation.scenario.groups), node, other, lasts);
                 }
             }
         }
@@ -208,7 +207,7 @@ final class FaultInjector {
      * lost earlier has been replaced, because no protocol survives the loss of a majority.
      */
     private boolean mayLose(Node node) {
-        return noneIsDamaged() && node.state != Node.State.REFUSED && simulation.operator.canLoseOne();
+        return noneIsDamaged() && node.state != Node.State.REFUSED && simulation.canLoseOne();
     }
 
     private boolean noneIsDamaged() {

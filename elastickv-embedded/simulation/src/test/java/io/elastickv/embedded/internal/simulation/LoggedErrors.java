@@ -20,8 +20,6 @@ import org.slf4j.Marker;
  */
 final class LoggedErrors extends TurboFilter {
 
-    private static final ThreadLocal<Oracle> ORACLE = new ThreadLocal<>();
-
     static {
         LoggedErrors filter = new LoggedErrors();
         filter.start();
@@ -29,11 +27,6 @@ final class LoggedErrors extends TurboFilter {
     }
 
     private LoggedErrors() {}
-
-    /** Reports the exceptions that the current thread logs from now on. */
-    static void reportTo(Oracle oracle) {
-        ORACLE.set(oracle);
-    }
 
     /** Reports the exceptions that any {@link RealNode} logs from now on. */
     static void install() {
@@ -43,11 +36,7 @@ final class LoggedErrors extends TurboFilter {
     private static @Nullable Oracle currentOracle() {
         return VirtualThreads.currentProcess() instanceof RealNode node && !node.isDead()
                 ? node.process.simulation.oracle
-                : ORACLE.get();
-    }
-
-    static void stopReporting() {
-        ORACLE.remove();
+                : null;
     }
 
     @Override

@@ -7,7 +7,6 @@ import io.elastickv.embedded.internal.placement.driver.Actions;
 import io.elastickv.embedded.internal.placement.driver.Observations;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots;
 import io.elastickv.embedded.internal.raft.core.RaftCore;
-import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.core.model.RaftConfig;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessage;
 import io.elastickv.embedded.internal.raft.core.model.RestoredState;
@@ -42,7 +41,7 @@ class Mutation {
     }
 
     /** Returns the state from which a Raft core starts, given the state that recovery found on disk. */
-    RestoredState restored(Replica replica, RestoredState found, Configuration initial) {
+    RestoredState restored(RestoredState found) {
         return found;
     }
 

@@ -3,18 +3,14 @@ package io.elastickv.embedded.internal.simulation;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
-import io.elastickv.embedded.internal.raft.core.model.Configuration;
 import io.elastickv.embedded.internal.raft.log.LogException;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
-import io.elastickv.embedded.internal.raft.log.SyncMode;
 import io.elastickv.embedded.internal.simulation.SimulatedDisk.Unsynced;
 import io.elastickv.embedded.internal.simulation.process.MemoryFiles;
 import io.elastickv.embedded.internal.transport.PeerAddress;
-import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -141,15 +137,15 @@ final class Node {
             return;
         }
         try {
-            SimProcess started = simulation.scenario.elastic ? startRealNode() : startReplicas();
+            SimProcess started = simulation.scenario.runsNodes() ? startRealNode() : startReplicas();
             process = started;
             state = State.UP;
             damaged &= !simulation.scenario.memory; // Opening the log has verified all of it.
             started.start();
             for (int group : pendingDeletions) {
-                started.deleteRemoved(group, () -> pendingDeletions.remove(group));
+                started.layer.deleteRemoved(group, () -> pendingDeletions.remove(group));
             }
-        } catch (LogException | IOException | UncheckedIOException | IllegalStateException e) {
+        } catch (LogException | UncheckedIOException | IllegalStateException e) {
             refused(e);
         }
     }
@@ -166,18 +162,13 @@ final class Node {
         }
     }
 
-    private SimProcess startReplicas() throws IOException {
+    private SimProcess startReplicas() {
         NodeLog log = openLog(NodeLogOptions.of(logDirectory(), name)
                 .withFiles(disk)
-                .withDurability(simulation.scenario.memory ? SyncMode.MEMORY : SyncMode.FSYNC)
+                .withDurability(simulation.scenario.syncMode())
                 .withSegmentBytes(simulation.scenario.segmentBytes));
         SimProcess started = new SimProcess(this, log, random.nextLong(-(1L << 40), 1L << 40), random.split());
-        for (Map.Entry<Integer, String> replica : holds.entrySet()) {
-            started.recover(
-                    replica.getKey(),
-                    replica.getValue(),
-                    simulation.initialConfiguration(replica.getKey(), replica.getValue()));
-        }
+        holds.forEach(started.layer::recover);
         return started;
     }
 
@@ -202,7 +193,7 @@ final class Node {
         if (disk.injectedError != null) {
             disk.forgetFault();
             simulation.time.after(random.nextLong(SECOND), this::start);
-        } else if (simulation.scenario.elastic && String.valueOf(message).contains("has no member named " + name)) {
+        } else if (simulation.scenario.runsNodes() && String.valueOf(message).contains("has no member named " + name)) {
             // The cluster has removed the node. An operator follows the message's advice, and a platform gives up.
             state = State.REFUSED;
             simulation.time.after(1, simulation.platform == null ? this::wipe : () -> simulation.platform.end(this));
@@ -284,8 +275,8 @@ final class Node {
         }
         holds.put(group, member);
         try {
-            process.recover(group, member, Configuration.EMPTY);
-        } catch (LogException | IOException | IllegalStateException e) {
+            process.layer.recover(group, member);
+        } catch (LogException | UncheckedIOException | IllegalStateException e) {
             // Treat the failure as a crash. Recovery handles the partly created replica.
             restartAfterFault();
         }
@@ -297,8 +288,8 @@ final class Node {
         if (process != null && process.isRunning()) {
             holds.remove(group);
             pendingDeletions.add(group);
-            process.drop(group);
-            process.deleteRemoved(group, () -> pendingDeletions.remove(group));
+            process.layer.drop(group);
+            process.layer.deleteRemoved(group, () -> pendingDeletions.remove(group));
         }
     }
 

@@ -23,7 +23,6 @@ import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SplitHost;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
@@ -56,7 +55,7 @@ enum PlantedBug {
         }
 
         @Override
-        RestoredState restored(Replica replica, RestoredState found, Configuration initial) {
+        RestoredState restored(RestoredState found) {
             return with(found, new HardState(found.hardState().term(), null));
         }
     }),
@@ -64,7 +63,7 @@ enum PlantedBug {
     /** A node forgets its term in a restart. */
     TERMS_ARE_FORGOTTEN(new Mutation() {
         @Override
-        RestoredState restored(Replica replica, RestoredState found, Configuration initial) {
+        RestoredState restored(RestoredState found) {
             return with(found, HardState.INITIAL);
         }
     }),
@@ -166,7 +165,7 @@ enum PlantedBug {
     /** Recovery applies the checkpoint's last entry again. */
     REPLAY_FROM_THE_CHECKPOINTS_INDEX(new Mutation() {
         @Override
-        RestoredState restored(Replica replica, RestoredState found, Configuration initial) {
+        RestoredState restored(RestoredState found) {
             boolean possible = found.appliedIndex() >= found.firstIndex() && found.appliedIndex() > 0;
             return possible ? applied(found, found.appliedIndex() - 1) : found;
         }
@@ -194,7 +193,7 @@ enum PlantedBug {
 
         @Override
         Object apply(Replica replica, long index, byte[] payload) {
-            Objects.requireNonNull(replica.store).advanceTime(0);
+            replica.machine.store().advanceTime(0);
             return replica.machine.apply(index, payload);
         }
     }),
@@ -248,7 +247,7 @@ enum PlantedBug {
         @Override
         SplitHost splitHost(RealNode host, SplitHost real) {
             return (parent, split, child) -> {
-                ShardStateMachine empty = host.machine(
+                ShardStateMachine empty = host.process.newMachine(
                         split.newShard(), split.newEpoch(), child.ownership().slots());
                 empty.skip(child.appliedIndex());
                 real.split(parent, split, empty);
@@ -256,7 +255,7 @@ enum PlantedBug {
         }
     }),
 
-    /** A deposed placement driver can still change the catalog. */
+    /** A deposed placement driver can still change the catalog, which then contradicts itself and is rejected. */
     DRIVERS_ARE_NOT_FENCED(new Elastic() {
         @Override
         Set<Fault.Kind> faults() {

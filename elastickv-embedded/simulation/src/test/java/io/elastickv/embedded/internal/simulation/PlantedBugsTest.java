@@ -32,7 +32,8 @@ class PlantedBugsTest {
             Map.entry(PlantedBug.SESSIONS_ARE_NOT_HANDED_OVER, 8),
             Map.entry(PlantedBug.DRIVERS_ARE_NOT_FENCED, 132),
             Map.entry(PlantedBug.TIME_STAYS_BEHIND_IN_A_MERGE, 39),
-            Map.entry(PlantedServiceBug.LEASES_EXPIRE_EARLY, 135),
+            Map.entry(PlantedServiceBug.LEASES_EXPIRE_EARLY, 30),
+            Map.entry(PlantedServiceBug.THE_RESOLVER_ABORTS_COMMITTED_TRANSACTIONS, 18),
             Map.entry(PlantedServiceBug.READ_ONLY_KEYS_ARE_NOT_VALIDATED, 10),
             Map.entry(PlantedRangeBug.RANGE_READS_WITHOUT_CONFIRMATION, 16));
 

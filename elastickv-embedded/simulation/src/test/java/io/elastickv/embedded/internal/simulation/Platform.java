@@ -203,7 +203,8 @@ final class Platform {
 
     /**
      * Returns actions that postpone removals while a leader may still count on the vote of a crashed node. Such a
-     * removal could leave two voters of which one is dead, and only a meeting place can resolve that.
+     * removal can leave two voters of which one is dead. The removal then never commits, and the group stops (ADR
+     * 0082).
      */
     Actions guard(Actions real) {
         return new ForwardingActions(real) {

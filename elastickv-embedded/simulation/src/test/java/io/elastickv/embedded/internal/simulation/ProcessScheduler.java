@@ -3,22 +3,20 @@ package io.elastickv.embedded.internal.simulation;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MICRO;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 
-import io.elastickv.embedded.internal.routing.Scheduler;
 import java.util.SplittableRandom;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Executor;
-import java.util.random.RandomGenerator;
 
-/** Supplies the virtual time, the timers, the random numbers and the threads of one process's client layer. */
-final class ProcessScheduler implements Scheduler {
+/** Runs the application code of one process, and tracks which of its tasks may block. */
+final class ProcessScheduler {
+
+    /** Set while the thread runs a task that may block. A task that blocks keeps its thread. */
+    private static final ThreadLocal<Boolean> MAY_BLOCK = ThreadLocal.withInitial(() -> false);
 
     private final SimProcess process;
-    private final CallerThreads threads;
     private final SplittableRandom random;
 
-    ProcessScheduler(SimProcess process, CallerThreads threads, SplittableRandom random) {
+    ProcessScheduler(SimProcess process, SplittableRandom random) {
         this.process = process;
-        this.threads = threads;
         this.random = random;
     }
 
@@ -29,7 +27,24 @@ final class ProcessScheduler implements Scheduler {
 
     /** Runs a task that may block after a short delay. */
     void executeBlocking(Runnable task) {
-        execute(process.real == null ? () -> threads.start(task) : task);
+        blocking(this::execute).execute(task);
+    }
+
+    /** Returns an executor whose tasks may block. */
+    static Executor blocking(Executor executor) {
+        return task -> executor.execute(() -> {
+            MAY_BLOCK.set(true);
+            try {
+                task.run();
+            } finally {
+                MAY_BLOCK.set(false);
+            }
+        });
+    }
+
+    /** Returns whether the current task may make a blocking call. */
+    static boolean mayBlock() {
+        return MAY_BLOCK.get();
     }
 
     /** Returns an executor for which tasks often wait for as long as several commits take, as in a busy thread pool. */
@@ -54,48 +69,8 @@ final class ProcessScheduler implements Scheduler {
         });
     }
 
-    /** Schedules a task that must not block. The task may submit work to the event loop, so the loop runs next. */
+    /** Schedules a task that must not block. */
     void schedule(long nanos, Runnable task) {
-        process.after(nanos, () -> {
-            task.run();
-            process.wakeUp();
-        });
-    }
-
-    @Override
-    public long nanoTime() {
-        return process.nanos();
-    }
-
-    @Override
-    public Runnable after(long nanos, Runnable task) {
-        boolean[] cancelled = {false};
-        process.after(Math.max(1, Math.min(nanos, Long.MAX_VALUE / 2)), () -> {
-            if (!cancelled[0]) {
-                task.run();
-                process.wakeUp();
-            }
-        });
-        return () -> cancelled[0] = true;
-    }
-
-    @Override
-    public RandomGenerator random() {
-        return random;
-    }
-
-    @Override
-    public long randomId() {
-        return random.nextLong();
-    }
-
-    @Override
-    public BlockingQueue<Runnable> newCallerQueue() {
-        return threads.newQueue(this::execute);
-    }
-
-    @Override
-    public void close() {
-        // A simulated process ends right after the router has shut down, so any remaining timers have no effect.
+        process.after(nanos, task);
     }
 }

@@ -139,7 +139,8 @@ final class QueueWorkload extends Workload {
                 },
                 messages -> messages.forEach(message -> {
                     delivered(message, call.began);
-                    client.scheduler.schedule(anyDelay().toNanos(), () -> settle(client, message));
+                    Duration work = random.nextInt(5) == 0 ? VISIBILITY.multipliedBy(2) : anyDelay();
+                    client.scheduler.schedule(work.toNanos(), () -> settle(client, message));
                 }));
     }
 

@@ -23,11 +23,10 @@ import io.elastickv.embedded.internal.raft.MemberId;
 import io.elastickv.embedded.internal.raft.core.model.RaftConfig;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
-import io.elastickv.embedded.internal.raft.log.SyncMode;
 import io.elastickv.embedded.internal.routing.Claim;
 import io.elastickv.embedded.internal.routing.RouteTable;
+import io.elastickv.embedded.internal.routing.SimulatedRouters;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
-import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.shard.SplitHost;
 import io.elastickv.embedded.internal.shard.session.SessionLimits;
 import io.elastickv.embedded.internal.simulation.process.SimulatedProcess;
@@ -35,8 +34,10 @@ import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.transport.LinkFilter;
 import io.elastickv.embedded.internal.transport.PeerAddress;
 import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.IdentityHashMap;
@@ -123,7 +124,7 @@ final class RealNode extends SimulatedProcess {
                 new NodeConfig.Network(machine.address(), machine.address(), contacts, null, 0, LinkFilter.OPEN),
                 new NodeConfig.Storage(
                         temporaryDirectory().resolve("/" + machine.name),
-                        SyncMode.FSYNC,
+                        scenario.syncMode(),
                         StorageKind.HEAP,
                         false,
                         null,
@@ -239,7 +240,7 @@ final class RealNode extends SimulatedProcess {
             return scenario.raftConfig(config.self());
         } else if (part instanceof ShardStateMachine empty) {
             try (empty) {
-                return machine(
+                return process.newMachine(
                         empty.shardId(),
                         empty.ownership().epoch(),
                         empty.ownership().slots());
@@ -248,22 +249,24 @@ final class RealNode extends SimulatedProcess {
             assembling = new Replica(process, ports);
             return assembling.ports();
         } else if (part instanceof ShardHost host) {
-            assembling.attach(host);
+            assembling.attach(host.member(), host.group(), host.endpoint());
             observers.put(host, assembling);
             return host;
         } else if (part instanceof SplitHost splits) {
             return simulation.mutation.splitHost(this, observed(splits));
         } else if (part instanceof NodeServices.ApplicationThreads threads && simulation.services != null) {
-            return new NodeServices.ApplicationThreads(
-                    simulation.services.plan.slowBodies ? process.scheduler.slow(threads.bodies()) : threads.bodies(),
-                    process.scheduler.busy(threads.handlers()));
+            return applicationThreads(threads, simulation.services.plan);
         }
         return driver.adapt(part);
     }
 
-    /** Creates a state machine in its state at the start of the shard's log. */
-    ShardStateMachine machine(int shard, long epoch, SlotRanges owned) {
-        return new ShardStateMachine(shard, epoch, owned, process.newStore(owned), scenario.sessionLimits);
+    private NodeServices.ApplicationThreads applicationThreads(NodeServices.ApplicationThreads real, ServicePlan plan) {
+        Executor bodies = plan.blockingBodies ? ProcessScheduler.blocking(real.bodies()) : real.bodies();
+        return new NodeServices.ApplicationThreads(
+                plan.slowBodies ? process.scheduler.slow(bodies) : bodies,
+                ProcessScheduler.blocking(real.transactions()),
+                process.scheduler.busy(ProcessScheduler.blocking(real.handlers())),
+                ProcessScheduler.blocking(real.subscribers()));
     }
 
     private SplitHost observed(SplitHost real) {
@@ -326,10 +329,28 @@ final class RealNode extends SimulatedProcess {
     protected void sendRequest(
             int method, byte[] payload, long timeoutNanos, RpcCallback callback, Consumer<RpcCallback> network) {
         if (simulation.services != null && CLIENT_METHODS.contains(method)) {
-            simulation.services.requestFaults.send(process.scheduler, method, payload, timeoutNanos, callback, network);
+            RpcCallback receiver = method == RpcMethods.READ && simulation.mutation != Mutation.NONE
+                    ? mutated(payload, callback)
+                    : callback;
+            simulation.services.requestFaults.send(process.scheduler, method, payload, timeoutNanos, receiver, network);
         } else {
             network.accept(callback);
         }
+    }
+
+    /** Lets a planted bug change the result of a forwarded query. */
+    private RpcCallback mutated(byte[] request, RpcCallback callback) {
+        return new RpcCallback() {
+            @Override
+            public void success(ByteBuffer answer) {
+                callback.success(SimulatedRouters.changeResult(request, answer, simulation.mutation::answer));
+            }
+
+            @Override
+            public void failure(RpcFailure failure) {
+                callback.failure(failure);
+            }
+        };
     }
 
     @Override
@@ -357,10 +378,14 @@ final class RealNode extends SimulatedProcess {
         return super.get(future, node == null ? 0 : nanos);
     }
 
+    /** Checks the caller's thread, because {@code Store.await} creates a queue for each blocking call. */
     @Override
     public BlockingQueue<Runnable> newQueue() {
-        if (loop.inLoop()) {
-            simulation.oracle.failed("an event loop blocked", new IllegalStateException("this thread must not block"));
+        // A failed start and a killed process close their services on any thread.
+        boolean runsServices = simulation.services != null && node != null && !isDead();
+        if (loop.inLoop() || (runsServices && !ProcessScheduler.mayBlock())) {
+            simulation.oracle.failed(
+                    "a callback or an event loop blocked", new IllegalStateException("this thread must not block"));
         }
         return super.newQueue();
     }

@@ -10,11 +10,8 @@ import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.command.query.RangePage;
 import io.elastickv.embedded.internal.command.query.RangeQuery;
-import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.node.checkpoint.ShardCheckpoints;
 import io.elastickv.embedded.internal.node.replica.NodeParts;
-import io.elastickv.embedded.internal.node.replica.ShardHost;
-import io.elastickv.embedded.internal.node.replica.ShardRecovery;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.raft.ReplicaGroup;
 import io.elastickv.embedded.internal.raft.contract.GroupListener;
@@ -46,7 +43,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A replica of a fixed shard or of a {@link RealNode}, which reports its actions to the {@link Oracle}. */
+/**
+ * Observes a replica of a {@link RealNode} or a {@link ReplicaLayer}, and reports its actions to the {@link Oracle}.
+ */
 final class Replica implements StateMachine, GroupListener {
 
     static final StorageOptions STORAGE = new StorageOptions(16, 16, 4, 1024);
@@ -58,8 +57,6 @@ final class Replica implements StateMachine, GroupListener {
     final int groupId;
     String member;
     final CheckpointDirectory directory;
-    /** The store of a fixed shard, or null in elastic scenarios. */
-    final @Nullable ShardStore store;
 
     final ShardStateMachine machine;
     final ShardCheckpoints checkpoints;
@@ -67,63 +64,13 @@ final class Replica implements StateMachine, GroupListener {
     ReplicaGroup group;
     ShardEndpoint endpoint;
     private final Simulation simulation;
-    /** The parts of the production node, or null for a fixed shard. */
-    private final NodeParts.@Nullable Ports real;
+    private final NodeParts.Ports real;
 
-    Replica(SimProcess process, int groupId, String member, Configuration initial, CheckpointDirectory directory) {
-        this.process = process;
-        this.groupId = groupId;
-        this.member = member;
-        this.directory = directory;
-        this.real = null;
-        this.simulation = process.simulation;
-        Scenario scenario = simulation.scenario;
-        Mutation mutation = simulation.mutation;
-        SlotRanges owned = mutation.checksSlots()
-                ? scenario.slotsOf(groupId)
-                : SlotRanges.of(0, Keys.lastSlot(Keys.MAX_GROUPS - 1));
-        store = process.newStore(owned);
-        machine = new ShardStateMachine(groupId, 1, owned, store, scenario.sessionLimits);
-        ShardRecovery.Recovered recovered =
-                ShardRecovery.recover(groupId, member, initial, process.log, directory, machine, false);
-        core = mutation.core(
-                scenario.raftConfig(member),
-                mutation.restored(this, recovered.restored(), initial),
-                process.nanos(),
-                process.node.wallMillis(),
-                simulation.random.split());
-        checkpoints = new ShardCheckpoints(
-                Environment.SYSTEM,
-                groupId,
-                machine,
-                directory,
-                process.fetcher,
-                process::background,
-                scenario.checkpoints.retained(),
-                process.pace,
-                process.figures,
-                process::nanos);
-        GroupSnapshots snapshots = snapshots();
-        group = new ReplicaGroup(
-                process.loop(),
-                core,
-                process.log.group(groupId),
-                new Transport(),
-                this,
-                snapshots,
-                this,
-                simulation.preferredLeader(groupId),
-                recovered.start());
-        configure();
-        endpoint = new ShardEndpoint(group, machine, process.loop());
-    }
-
-    /** Observes a replica that a production node is assembling. {@link #attach} must follow. */
+    /** Observes a replica that is being assembled. {@link #attach} must follow. */
     Replica(SimProcess process, NodeParts.Ports real) {
         this.process = process;
         this.simulation = process.simulation;
         this.real = real;
-        store = null;
         machine = (ShardStateMachine) real.machine();
         checkpoints = (ShardCheckpoints) real.snapshots();
         groupId = machine.shardId();
@@ -131,15 +78,15 @@ final class Replica implements StateMachine, GroupListener {
         core = real.core();
     }
 
-    /** Returns the parts that put this observer between the group and the production node. */
+    /** Returns the parts that put this observer between the group and its real parts. */
     NodeParts.Ports ports() {
         return new NodeParts.Ports(core, new Transport(), this, snapshots(), this);
     }
 
-    void attach(ShardHost host) {
-        member = host.member();
-        group = host.group();
-        endpoint = host.endpoint();
+    void attach(String member, ReplicaGroup group, ShardEndpoint endpoint) {
+        this.member = member;
+        this.group = group;
+        this.endpoint = endpoint;
     }
 
     private GroupSnapshots snapshots() {
@@ -156,15 +103,6 @@ final class Replica implements StateMachine, GroupListener {
                         throw e.getCause();
                     }
                 });
-    }
-
-    private void configure() {
-        if (simulation.scenario.leases) {
-            group.useLeases(process::nanos);
-        }
-        if (simulation.scenario.idles) {
-            group.allowQuiescence();
-        }
     }
 
     /** Returns a new state machine that has applied no entries. */
@@ -190,9 +128,7 @@ final class Replica implements StateMachine, GroupListener {
     private boolean transmit(String peer, int ofGroup, RaftMessage message, boolean bulk) {
         RaftMessage sent = simulation.mutation.sent(this, peer, message);
         simulation.oracle.sent(ofGroup, member, peer, sent);
-        if (real == null) {
-            return simulation.sendToReplica(this, peer, sent, bulk);
-        } else if (bulk) {
+        if (bulk) {
             return real.transport().sendBulk(peer, ofGroup, sent);
         }
         real.transport().send(peer, ofGroup, sent);
@@ -290,6 +226,7 @@ final class Replica implements StateMachine, GroupListener {
 
     @Override
     public Object apply(long index, byte[] payload) {
+        long beforeMillis = machine.logTimeMillis();
         Object result;
         try {
             process.failToApplyIfAsked();
@@ -298,6 +235,10 @@ final class Replica implements StateMachine, GroupListener {
         } catch (RuntimeException e) {
             result = simulation.mutation.applyFailed(e);
         }
+        if (machine.logTimeMillis() < beforeMillis) {
+            simulation.oracle.violated("log time", "group " + groupId + ": entry " + index + " turns the time back");
+        }
+
         long digest = Arrays.hashCode(payload);
         digest = Oracle.mix(digest, Arrays.hashCode(ResultCodec.encode((CommandResult) result)));
         digest = Oracle.mix(digest, machine.logTimeMillis());
@@ -305,7 +246,7 @@ final class Replica implements StateMachine, GroupListener {
             digest = Oracle.mix(digest, stateDigest());
         }
         boolean first = simulation.oracle.applied(groupId, member, index, core.termAt(index), core.term(), digest);
-        if (first && simulation.scenario.elastic && groupId != Catalog.GROUP) {
+        if (first && simulation.scenario.runsNodes() && groupId != Catalog.GROUP) {
             simulation.served.applied(groupId, machine.ownership(), payload, (CommandResult) result);
             simulation.partitions.coverage.applied(this, payload, (CommandResult) result);
         }
@@ -372,26 +313,18 @@ final class Replica implements StateMachine, GroupListener {
                 simulation.services.elected(this);
             }
         }
-        if (real != null) {
-            real.listener().leaderChanged(ofGroup, term, leader);
-        } else if (process.client != null) {
-            process.client.routing.leaderChanged(groupId, term, leader);
-        }
+        real.listener().leaderChanged(ofGroup, term, leader);
     }
 
     @Override
     public void configurationChanged(int ofGroup, Configuration committed) {
-        if (real != null) {
-            real.listener().configurationChanged(ofGroup, committed);
-        }
+        real.listener().configurationChanged(ofGroup, committed);
     }
 
     @Override
     public void failed(int ofGroup, String reason, Throwable cause) {
         process.replicaFailed(this, reason, cause);
-        if (real != null) {
-            real.listener().failed(ofGroup, reason, cause);
-        }
+        real.listener().failed(ofGroup, reason, cause);
     }
 
     @Override

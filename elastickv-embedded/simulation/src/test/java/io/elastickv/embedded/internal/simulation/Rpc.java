@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An RPC between two simulated processes. As on the real channel, the RPC receives one response or fails after its
+ * An RPC between two {@link ReplicaLayer}s. As on the real channel, the RPC receives one response or fails after its
  * timeout.
  */
 final class Rpc implements Responder {
@@ -35,7 +35,7 @@ final class Rpc implements Responder {
         rpc.send(() -> {
             SimProcess process = callee.process();
             if (process != null) {
-                process.after(1, () -> rpc.handle(process.handlers.get(method), from, sent));
+                process.after(1, () -> rpc.handle(process.layer.handlers.get(method), from, sent));
             }
         });
         caller.after(timeoutNanos, () -> rpc.end(() -> callback.failure(RpcFailure.NO_ANSWER)));

@@ -4,13 +4,12 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MICRO;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
-import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.internal.node.base.CheckpointPolicy;
 import io.elastickv.embedded.internal.placement.driver.DriverSettings;
 import io.elastickv.embedded.internal.placement.plan.model.PlanSettings;
 import io.elastickv.embedded.internal.raft.core.model.LeaseTimes;
 import io.elastickv.embedded.internal.raft.core.model.RaftConfig;
-import io.elastickv.embedded.internal.shard.SlotRanges;
+import io.elastickv.embedded.internal.raft.log.SyncMode;
 import io.elastickv.embedded.internal.shard.session.SessionLimits;
 import java.util.ArrayList;
 import java.util.List;
@@ -116,6 +115,20 @@ final class Scenario {
         return new Scenario(seed, mutation, true, false, true);
     }
 
+    /** Returns whether the processes run production nodes. Otherwise, each process has only a {@link ReplicaLayer}. */
+    boolean runsNodes() {
+        return elastic || services;
+    }
+
+    /** Returns whether a node may lose entries that it has acknowledged. */
+    boolean losesData() {
+        return memory || faults.stream().anyMatch(fault -> fault.kind() == Fault.Kind.WIPE);
+    }
+
+    SyncMode syncMode() {
+        return memory ? SyncMode.MEMORY : SyncMode.FSYNC;
+    }
+
     boolean isDisposable() {
         return disposableGraceMillis > 0;
     }
@@ -192,7 +205,7 @@ final class Scenario {
         for (Fault.Kind kind : Fault.Kind.values()) {
             if (random.nextBoolean()
                     && only.isEmpty()
-                    && !(elastic && kind.needsOperator())
+                    && !(elastic && kind.needsFixedShards())
                     && !(services && kind.isStorageError())) {
                 kinds.add(kind);
             }
@@ -210,16 +223,6 @@ final class Scenario {
             drawn.add(Fault.draw(i, kind, at, nodes, longOutages ? 4 * electionNanos : electionNanos, random));
         }
         return drawn;
-    }
-
-    /**
-     * Returns the slots of a shard in a scenario without splits and merges. If the scenario uses services such as
-     * locks, the shards together cover all slots, because a service can use any slot.
-     */
-    SlotRanges slotsOf(int group) {
-        return services
-                ? SlotRanges.of(group * KeySlot.COUNT / groups, (group + 1) * KeySlot.COUNT / groups - 1)
-                : SlotRanges.of(Keys.firstSlot(group), Keys.lastSlot(group));
     }
 
     /** Returns whether the session limits are so generous that no session is closed for capacity or idleness. */

@@ -44,8 +44,7 @@ final class ServicePlan {
 
     /**
      * Whether a transaction body (the caller's code) may block when the library runs it on a library thread. If false,
-     * each body uses only its declared keys and never blocks. The simulation can then run the bodies without threads,
-     * which is faster.
+     * each body uses only its declared keys and must not block.
      */
     final boolean blockingBodies;
 

@@ -31,7 +31,6 @@ final class ServiceRun {
 
     final Simulation simulation;
     final ServicePlan plan;
-    final CallerThreads threads;
     final TransactionCalls transactions;
     final Leftovers leftovers;
     final FaultTriggers triggers;
@@ -50,7 +49,6 @@ final class ServiceRun {
         this.simulation = simulation;
         this.random = random;
         plan = new ServicePlan(simulation.scenario, simulation.mutation, random);
-        threads = new CallerThreads(simulation.oracle);
         transactions = new TransactionCalls(this, random.split());
         leftovers = new Leftovers(simulation);
         triggers = new FaultTriggers(simulation, this::burst);

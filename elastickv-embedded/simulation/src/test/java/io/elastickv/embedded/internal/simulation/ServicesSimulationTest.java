@@ -1,11 +1,23 @@
 package io.elastickv.embedded.internal.simulation;
 
+import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elastickv.api.Bytes;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedQueue;
+import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.SeedCount;
+import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.routing.Router;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Properties;
+import java.util.Set;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -40,16 +52,52 @@ class ServicesSimulationTest {
         run(Long.getLong("sim.first", 1_000_000), Long.getLong("sim.services.soak", 20_000), threads);
     }
 
-    /** In this seed, a leader whose clock is ahead is replaced while listeners hold messages. */
+    /** Such a leader leaves the shard's clock ahead of the clocks of all nodes. */
     @Test
     void messagesStayHiddenAfterALeaderWhoseClockWasAhead() {
-        Properties before = (Properties) System.getProperties().clone();
-        System.setProperty("sim.workload", ServicePlan.Kind.LISTENERS.name());
-        try {
-            assertThatNoException().isThrownBy(() -> new Simulation(scenario(1113), Mutation.NONE, null).run());
-        } finally {
-            System.setProperties(before);
-        }
+        List<DistributedQueue.Counts> seen = new ArrayList<>();
+        withoutFaults(client -> client.scheduler.executeBlocking(() -> {
+                    DistributedQueue<Long> queue = client.queues.queue("hidden", Codecs.int64());
+                    Command ahead = new Command.AdvanceTime(client.process.node.wallMillis() + 60_000);
+                    client.store.await(
+                            true, store -> store.write(KeySlot.of(queue.storeKey()), ahead, Router.ALWAYS_ADMITTED));
+                    client.sleep(SECOND / 2);
+                    for (long job = 0; job < 3; job++) {
+                        queue.enqueue(job, Duration.ofSeconds(30));
+                    }
+                    seen.add(queue.counts());
+                }))
+                .run();
+        assertThat(seen)
+                .singleElement()
+                .satisfies(counts -> assertThat(counts.delayed()).isEqualTo(3));
+    }
+
+    @Test
+    void aCallbackThatBlocksIsDetected() {
+        Bytes key = Bytes.utf8("key");
+        Simulation simulation = withoutFaults(client -> client.store
+                .async()
+                .get(key)
+                .thenRun(() -> client.store.blocking().snapshot(List.of(key))));
+        assertThatThrownBy(simulation::run).hasMessageContaining("a callback or an event loop blocked");
+    }
+
+    /** Returns a simulation in which one node runs {@code action} after the cluster has formed. */
+    private static Simulation withoutFaults(Consumer<ClientLayer> action) {
+        // This workload refuses no requests.
+        Mutation bank = new Mutation() {
+            @Override
+            Set<ServicePlan.Kind> workloads() {
+                return Set.of(ServicePlan.Kind.BANK);
+            }
+        };
+        Simulation simulation = new Simulation(Scenario.withServices(1, bank), bank, Set.of());
+        simulation.time.at(2 * SECOND, () -> {
+            ClientLayer client = simulation.services.clients().get(0);
+            client.scheduler.execute(() -> action.accept(client));
+        });
+        return simulation;
     }
 
     /** To replay a failure, add {@code -Dsim.workload=MAPS} to the printed command. */

@@ -21,7 +21,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Checks the conditions that a cluster with splits, merges and moves must reach after the last fault. */
+/** Checks the conditions that a cluster of production nodes must reach after the last fault. */
 final class SettledState {
 
     private final Simulation simulation;
@@ -45,6 +45,16 @@ final class SettledState {
             }
         }
         return best != null && best.process.isRunning() ? best : null;
+    }
+
+    /** Returns whether every group is healthy and has enough replicas to survive the loss of any one node's data. */
+    boolean canLoseOne() {
+        return simulation.scenario.replicas >= 3
+                && simulation.catalog().nodes().size() == simulation.present.size()
+                && unmetCondition() == null
+                && simulation.present.stream()
+                        .flatMap(node -> node.process().replicas.values().stream())
+                        .noneMatch(replica -> replica.group.status().memoryLost());
     }
 
     /** Returns a description of the first unmet condition, or null if the cluster has settled and is consistent. */

@@ -5,60 +5,39 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
 import io.elastickv.api.KeySlot;
-import io.elastickv.embedded.internal.node.base.DutyCycle;
 import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
-import io.elastickv.embedded.internal.node.checkpoint.Checkpointer;
-import io.elastickv.embedded.internal.node.checkpoint.SnapshotFetcher;
-import io.elastickv.embedded.internal.node.checkpoint.SnapshotRooms;
-import io.elastickv.embedded.internal.node.checkpoint.SnapshotServer;
 import io.elastickv.embedded.internal.raft.EventLoop;
-import io.elastickv.embedded.internal.raft.SteppedLoop;
-import io.elastickv.embedded.internal.raft.core.model.Configuration;
-import io.elastickv.embedded.internal.raft.log.LogBatch;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
-import io.elastickv.embedded.internal.routing.ShardEndpoint;
+import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.shard.SlowDisk;
 import io.elastickv.embedded.internal.simulation.SimulatedDisk.Unsynced;
 import io.elastickv.embedded.internal.storage.ShardStore;
-import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.memory.MemoryStore;
-import io.elastickv.embedded.internal.transport.RpcHandler;
-import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One run of a process on a {@link Node}, with one event loop and one log. Work that a real node runs on other threads
- * runs here as separate events. If shards split, merge and move, the process runs a {@link RealNode}. With fixed
- * shards, the process has only the replicas and the components that write checkpoints and transfer snapshots.
+ * runs here as separate events. The process runs either a {@link RealNode} or a {@link ReplicaLayer}.
  */
 final class SimProcess {
-
-    private static final long MAX_IDLE_NANOS = 100 * MILLI;
-    private static final long POLL_NANOS = 100 * MILLI;
-    private static final int MAX_ITERATIONS = 10_000;
 
     final Node node;
     final Simulation simulation;
     final TreeMap<Integer, Replica> replicas = new TreeMap<>();
-    final Map<Integer, RpcHandler> handlers = new HashMap<>();
-    final DutyCycle pace;
-    final CheckpointMetrics figures = new CheckpointMetrics();
-    final SnapshotFetcher fetcher;
-    final SnapshotServer server;
-    final Checkpointer checkpointer;
+
     NodeLog log;
 
-    /** Null if the scenario has fixed shards. */
+    /** Null unless the scenario runs production nodes. */
     final @Nullable RealNode real;
+
+    /** Null if the scenario runs production nodes. */
+    final @Nullable ReplicaLayer layer;
 
     /** Null if the scenario does not use the services. */
     @Nullable
@@ -69,7 +48,6 @@ final class SimProcess {
     /** Null if the stores behave like stores in memory. */
     final @Nullable SlowDisk slowDisk;
 
-    private final SteppedLoop loop;
     private final SplittableRandom random;
     private final long nanosOffset;
     private final List<Runnable> held = new ArrayList<>();
@@ -84,12 +62,9 @@ final class SimProcess {
     private boolean applyFails;
     private boolean failureExpected;
     boolean failureReported;
-    private boolean running;
-    private boolean runPlanned;
+
     private boolean stepPlanned;
     private boolean readPlanned;
-    private long tickAtNanos = Long.MAX_VALUE;
-    private long nextLoopTickNanos;
     private boolean logFaultSeen;
 
     /** Creates a process whose production node is not started yet. */
@@ -99,17 +74,13 @@ final class SimProcess {
         this.random = random;
         this.connectionsBreak = random.nextBoolean();
         slowDisk = newSlowDisk();
-        scheduler = newScheduler();
+        scheduler = simulation.services == null ? null : new ProcessScheduler(this, random.split());
         real = new RealNode(this, random.split());
         nanosOffset = real.nanoTime() - simulation.time.now();
-        loop = null;
-        fetcher = null;
-        pace = null;
-        checkpointer = null;
-        server = null;
+        layer = null;
     }
 
-    /** Creates a process for fixed shards. */
+    /** Creates a process that has only a replica layer. */
     SimProcess(Node node, NodeLog log, long nanosOffset, SplittableRandom random) {
         this.node = node;
         this.simulation = node.simulation;
@@ -117,40 +88,10 @@ final class SimProcess {
         this.nanosOffset = nanosOffset;
         this.random = random;
         this.connectionsBreak = random.nextBoolean();
-        this.nextLoopTickNanos = simulation.time.now();
         slowDisk = newSlowDisk();
-        log.onFailure(cause -> failed("the write-ahead log failed: " + cause));
-        loop = new SteppedLoop(node.name, log, this::nanos, node::wallMillis);
-        fetcher = new SnapshotFetcher(
-                (peer, method, payload, timeout, callback) ->
-                        Rpc.call(this, simulation.node(peer), method, payload, timeout, callback),
-                this::after,
-                this::nanos,
-                SnapshotRooms.everyOtherTimeFull());
-        pace = new DutyCycle(this::nanos, unused -> {});
-        checkpointer = new Checkpointer(
-                log,
-                () -> replicas.values().stream().map(replica -> replica.group).toList(),
-                simulation.scenario.checkpointsOf(node.number),
-                pace,
-                this::background,
-                () -> after(MILLI, this::pollNow),
-                this::nanos);
-        server = new SnapshotServer(
-                group -> {
-                    Replica replica = replicas.get(group);
-                    return replica == null ? null : replica.checkpoints;
-                },
-                checkpointer::request,
-                this::background,
-                this::after,
-                this::nanos,
-                1 << 20,
-                figures);
-        server.register(handlers::put);
         real = null;
-        scheduler = newScheduler();
-        client = simulation.services == null ? null : new ClientLayer(this, simulation.services);
+        scheduler = null;
+        layer = new ReplicaLayer(this, random);
     }
 
     private @Nullable SlowDisk newSlowDisk() {
@@ -159,18 +100,12 @@ final class SimProcess {
                 : null;
     }
 
-    private @Nullable ProcessScheduler newScheduler() {
-        return simulation.services == null
-                ? null
-                : new ProcessScheduler(this, simulation.services.threads, random.split());
-    }
-
     long nanos() {
         return simulation.time.now() + nanosOffset;
     }
 
     EventLoop loop() {
-        return real == null ? loop.loop() : real.loop;
+        return real == null ? layer.loop() : real.loop;
     }
 
     boolean isRunning() {
@@ -179,10 +114,15 @@ final class SimProcess {
 
     // ---- replicas
 
-    /** Returns an empty store for a replica. */
-    ShardStore newStore(SlotRanges owned) {
+    /** Creates a state machine in its state at the start of the shard's log. */
+    ShardStateMachine newMachine(int shard, long epoch, SlotRanges owned) {
         ShardStore store = new MemoryStore(StorageKind.HEAP, Replica.STORAGE, owned.first(), owned.last(), KeySlot::of);
-        return slowDisk == null ? store : slowDisk.wrap(store);
+        return new ShardStateMachine(
+                shard,
+                epoch,
+                owned,
+                slowDisk == null ? store : slowDisk.wrap(store),
+                simulation.scenario.sessionLimits);
     }
 
     private void readFromDisk(Runnable task) {
@@ -197,95 +137,13 @@ final class SimProcess {
         simulation.oracle.violated("foreseen reads", String.valueOf(read.getMessage()));
     }
 
-    /**
-     * Recovers a replica from the disk and starts the replica. {@code initial} is the Raft configuration that applies
-     * at the start of the replica's log.
-     */
-    void recover(int group, String member, Configuration initial) throws IOException {
-        CheckpointDirectory directory;
-        try {
-            directory = CheckpointDirectory.open(node.disk, node.checkpoints(group), group);
-        } catch (IOException e) {
-            // The production shard factory also names the directory.
-            throw new IOException("the checkpoints in " + node.checkpoints(group) + " cannot be read", e);
-        }
-        Replica replica = new Replica(this, group, member, initial, directory);
-        replicas.put(group, replica);
-        loop.loop().execute(replica.group::start);
-        loop.loop().execute(() -> serves(group, replica.endpoint));
-    }
-
-    /**
-     * Tells the router whether a local replica serves requests. A null {@code endpoint} means that the replica has
-     * stopped serving.
-     */
-    void serves(int group, @Nullable ShardEndpoint endpoint) {
-        if (client != null && endpoint != null) {
-            client.routing.router.localAdded(group, endpoint);
-        } else if (client != null) {
-            client.routing.router.localGone(group);
-        }
-    }
-
-    /** Closes a replica that has left its group. */
-    void drop(int group) {
-        Replica replica = replicas.remove(group);
-        if (replica != null) {
-            onLoop(() -> {
-                serves(group, null);
-                replica.group.close();
-            });
-        }
-    }
-
-    /** Deletes the log records and checkpoints of a dropped replica, and then runs {@code gone}. */
-    void deleteRemoved(int group, Runnable gone) {
-        onLoop(() -> log.submit(new LogBatch(new LogBatch.Completion() {
-                    @Override
-                    public void durable() {
-                        background(() -> {
-                            try {
-                                CheckpointDirectory.open(node.disk, node.checkpoints(group), group)
-                                        .delete();
-                                gone.run();
-                            } catch (IOException e) {
-                                after(SECOND, () -> deleteRemoved(group, gone));
-                            }
-                        });
-                    }
-
-                    @Override
-                    public void failed(Throwable cause) {
-                        reportFailure();
-                    }
-                })
-                .addRemoved(group)));
-    }
-
     void start() {
-        if (real != null && simulation.services != null) {
+        if (layer != null) {
+            layer.start();
+        } else if (simulation.services != null) {
             client = new ClientLayer(this, real.node);
+            simulation.services.processStarted(client);
         }
-        if (client != null) {
-            Objects.requireNonNull(simulation.services).processStarted(client);
-        }
-        if (real == null) {
-            wake();
-            poll();
-        }
-    }
-
-    private void poll() {
-        after(POLL_NANOS + random.nextLong(POLL_NANOS), () -> {
-            pollNow();
-            server.expireLeases();
-            poll();
-        });
-    }
-
-    private void pollNow() {
-        checkpointer.poll();
-        wake();
     }
 
     // ---- faults
@@ -299,7 +157,7 @@ final class SimProcess {
         }
         replicas.values().forEach(Replica::count);
         replicas.values().forEach(simulation.partitions.coverage::crashed);
-        CheckpointMetrics.Counts counts = real == null ? figures.counts() : real.node.checkpointCounts();
+        CheckpointMetrics.Counts counts = real == null ? layer.figures.counts() : real.node.checkpointCounts();
         simulation.checkpoints += counts.written();
         simulation.installed += counts.installed();
     }
@@ -366,7 +224,7 @@ final class SimProcess {
         reportFailure();
     }
 
-    private void reportFailure() {
+    void reportFailure() {
         if (!failureReported && !ended) {
             failureReported = true;
             simulation.failures++;
@@ -447,8 +305,10 @@ final class SimProcess {
     }
 
     /** Wakes the event loop, which may have pending tasks. */
-    void wakeUp() {
-        wake();
+    private void wake() {
+        if (layer != null && !ended) {
+            layer.wake();
+        }
     }
 
     private boolean stopIfDiskCrashed() {
@@ -473,62 +333,7 @@ final class SimProcess {
         });
     }
 
-    /** Runs the event loop, usually at once. Sometimes the loop runs after a short delay, so that work accumulates. */
-    private void wake() {
-        if (real != null || runPlanned || ended || running) {
-            return;
-        }
-        if (!paused && random.nextInt(4) > 0) {
-            run();
-        } else {
-            runPlanned = true;
-            after(MICRO + random.nextLong(20 * MICRO), () -> {
-                runPlanned = false;
-                run();
-            });
-        }
-    }
-
-    private void run() {
-        long now = simulation.time.now();
-        if (now >= nextLoopTickNanos) {
-            nextLoopTickNanos = now + SteppedLoop.TICK_NANOS;
-        }
-        int iterations = 0;
-        running = true;
-        while (loop.iterate()) {
-            if (++iterations > MAX_ITERATIONS) {
-                simulation.oracle.violated("liveness", "the event loop of " + node.name + " spins");
-                break;
-            }
-        }
-        running = false;
-        planStep();
-        planTick(now);
-    }
-
-    private void planTick(long now) {
-        long due = now + MAX_IDLE_NANOS;
-        for (Replica replica : replicas.values()) {
-            due = Math.min(due, replica.core.nextDeadlineNanos() - nanosOffset);
-        }
-        due = Math.max(due, nextLoopTickNanos);
-        if (client != null) {
-            due = Math.max(now + 1, loop.nextAlarmNanos(due + nanosOffset) - nanosOffset);
-        }
-        if (tickAtNanos <= due && tickAtNanos > now) {
-            return;
-        }
-        tickAtNanos = due;
-        long mine = due;
-        after(due - now, () -> {
-            if (tickAtNanos == mine) {
-                run();
-            }
-        });
-    }
-
-    private void planStep() {
+    void planStep() {
         if (!stepPlanned && !ended && log.hasWrites()) {
             stepPlanned = true;
             after(20 * MICRO + random.nextLong(node.maxSyncNanos), this::write);

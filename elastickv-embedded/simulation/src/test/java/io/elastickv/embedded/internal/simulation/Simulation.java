@@ -140,7 +140,7 @@ final class Simulation {
         present.addAll(nodes.subList(0, scenario.founders));
         platform = scenario.isDisposable() ? new Platform(this, random.split()) : null;
         operator = new Operator(this, random.split());
-        for (int group = 0; group < scenario.groups && !scenario.elastic; group++) {
+        for (int group = 0; group < scenario.groups && !scenario.runsNodes(); group++) {
             firstMembers.add(operator.place(group));
         }
         for (int i = 0; i < scenario.clients; i++) {
@@ -199,7 +199,7 @@ final class Simulation {
 
     /**
      * Returns which shard owns the slot according to the given node. Returns null if the node's process is down, and in
-     * scenarios without splits and merges.
+     * scenarios without production nodes.
      */
     @Nullable
     Claim claim(int node, int slot) {
@@ -207,7 +207,7 @@ final class Simulation {
         return process == null || process.real == null ? null : process.real.claim(slot);
     }
 
-    /** Returns the reason why an elastic cluster has not settled, or null if it has settled. */
+    /** Returns the reason why a cluster of production nodes has not settled, or null if it has settled. */
     @Nullable
     String unmetCondition() {
         String unfinished = platform == null ? null : platform.unmetCondition();
@@ -219,7 +219,7 @@ final class Simulation {
     }
 
     int anyGroup(SplittableRandom random) {
-        if (!scenario.elastic) {
+        if (!scenario.runsNodes()) {
             return random.nextInt(scenario.groups);
         }
         List<Integer> groups = new ArrayList<>(catalog.shards().keySet());
@@ -228,7 +228,21 @@ final class Simulation {
 
     @Nullable
     Replica leader(int group) {
-        return scenario.elastic ? rest.leader(group) : operator.leader(group);
+        return scenario.runsNodes() ? rest.leader(group) : operator.leader(group);
+    }
+
+    /** Returns whether every group would survive the loss of any one node's data. */
+    boolean canLoseOne() {
+        return scenario.runsNodes() ? rest.canLoseOne() : operator.canLoseOne();
+    }
+
+    /** Injects {@link Fault.Kind#MOVE}. */
+    void move(int group, Node from, Node to, long lastsNanos) {
+        if (scenario.runsNodes()) {
+            adminRequests.move(group, from, to);
+        } else {
+            operator.move(group, from.number, to.number, lastsNanos);
+        }
     }
 
     String preferredLeader(int group) {
@@ -269,22 +283,22 @@ final class Simulation {
     // ---- the network
 
     /** Returns false if the queue of the bulk connection has no room for the message. */
-    boolean sendToReplica(Replica from, String peer, RaftMessage message, boolean bulk) {
+    boolean sendToReplica(SimProcess from, String sender, int group, String peer, RaftMessage message, boolean bulk) {
         ByteBuffer bytes = ByteBuffer.allocate(RaftMessageCodec.encodedSize(message));
         RaftMessageCodec.encode(message, bytes);
         bytes.flip();
         Node to = homes.computeIfAbsent(peer, member -> node(MemberId.node(member)));
         Runnable delivery = () -> {
-            Replica replica = to.replica(from.groupId);
-            if (replica != null && replica.member.equals(peer) && !from.process.lostInFlightMessages()) {
+            Replica replica = to.replica(group);
+            if (replica != null && replica.member.equals(peer) && !from.lostInFlightMessages()) {
                 RaftMessage received = RaftMessageCodec.decode(bytes.duplicate());
-                replica.process.onLoop(() -> replica.group.receive(from.member, received));
+                replica.process.onLoop(() -> replica.group.receive(sender, received));
             }
         };
         if (bulk) {
-            return network.sendBulk(from.process.node.number, to.number, bytes.remaining(), delivery);
+            return network.sendBulk(from.node.number, to.number, bytes.remaining(), delivery);
         }
-        network.send(from.process.node.number, to.number, delivery);
+        network.send(from.node.number, to.number, delivery);
         return true;
     }
 
@@ -330,21 +344,10 @@ final class Simulation {
      * @throws Violation if a checked property does not hold
      */
     void run() {
-        if (scenario.elastic) {
+        if (scenario.runsNodes()) {
             runRealNodes();
-            return;
-        }
-        if (services == null) {
+        } else {
             runPhases();
-            return;
-        }
-        LoggedErrors.reportTo(oracle);
-        try {
-            services.begin();
-            runPhases();
-        } finally {
-            LoggedErrors.stopReporting();
-            services.threads.close();
         }
     }
 
@@ -376,7 +379,7 @@ final class Simulation {
     private void runPhases() {
         nodes.forEach(Node::start);
         clients.forEach(client -> client.lanes.forEach(Lane::think));
-        if (!scenario.elastic) {
+        if (!scenario.runsNodes()) {
             evictPeriodically();
         }
         if (scenario.partitions) {
@@ -384,7 +387,7 @@ final class Simulation {
         }
         if (scenario.elastic) {
             adminRequests.begin();
-        } else {
+        } else if (!scenario.runsNodes()) {
             operator.work();
         }
         if (platform != null) {
@@ -408,7 +411,7 @@ final class Simulation {
                         "the cluster has not settled " + (scenario.elastic ? 2 : 1) * RECOVERY_NANOS / SECOND
                                 + " s after the last fault: " + unsettled + "; " + present);
             }
-            if (scenario.elastic && time.now() - asked > SECOND) {
+            if (scenario.runsNodes() && time.now() - asked > SECOND) {
                 asked = time.now();
                 adminRequests.end();
             }
@@ -446,7 +449,7 @@ final class Simulation {
 
     /** Runs some events, and returns false once the clock has reached {@code nanos}. */
     private boolean advance(long nanos) {
-        if (!scenario.elastic) {
+        if (!scenario.runsNodes()) {
             return time.runNext(nanos);
         }
         if (time.now() >= nanos) {
@@ -495,6 +498,10 @@ final class Simulation {
             if (process == null || !process.isRunning()) {
                 return "a node is down";
             }
+            if (scenario.runsNodes() && !catalog.nodes().containsKey(node.name)) {
+                // The members ignore the status of a removed founder, so that node may keep replicas of merged shards.
+                continue;
+            }
             for (Replica replica : process.replicas.values()) {
                 long last = oracle.lastApplied(replica.groupId);
                 if (replica.group.status().failed() || replica.machine.appliedIndex() < last) {
@@ -502,7 +509,7 @@ final class Simulation {
                 }
             }
         }
-        if (!scenario.elastic) {
+        if (!scenario.runsNodes()) {
             return operator.allGroupsHealthy() ? null : "a group does not have its intended, up-to-date replicas";
         }
         String unmetCondition = unmetCondition();
@@ -518,7 +525,7 @@ final class Simulation {
         for (Node node : List.copyOf(present)) {
             Lane lane = lastClient.addLane(node.number);
             List<Keys.Key> keys = new ArrayList<>();
-            if (scenario.elastic) {
+            if (scenario.runsNodes()) {
                 keys.addAll(Keys.EVERYWHERE);
                 keys.removeIf(key -> node.replica(ownerOf(key.slot())) == null);
             } else {

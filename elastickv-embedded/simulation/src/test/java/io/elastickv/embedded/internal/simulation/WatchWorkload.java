@@ -124,7 +124,7 @@ final class WatchWorkload extends Workload {
 
     WatchWorkload(ServiceRun run, SplittableRandom random) {
         super(run, random);
-        shortHistory = random.nextInt(3) == 0;
+        shortHistory = random.nextBoolean();
         for (int i = random.nextInt(MAX_SUBSCRIBERS); i >= 0; i--) {
             subscribers.add(new Subscriber());
         }
@@ -139,7 +139,7 @@ final class WatchWorkload extends Workload {
         Bytes key = anyOf(KEYS);
         Bytes value = bytes(++lastValue);
         AsyncKeyValueStore store = client.store.async();
-        if (shortHistory && client.isUpgraded() && random.nextInt(6) == 0) {
+        if (shortHistory && client.isUpgraded() && random.nextInt(3) == 0) {
             limitHistory(run, random, client, KeySlot.of(key));
         }
         switch (random.nextInt(6)) {
@@ -182,7 +182,7 @@ final class WatchWorkload extends Workload {
                 slot,
                 client.process.node.name,
                 run.simulation.nodeNames,
-                1 + random.nextInt(1_000),
+                1 + random.nextInt(random.nextBoolean() ? 100 : 1_000),
                 1 + random.nextInt(3_000));
         run.call(client, "limit of the history")
                 .async(() -> client.store.write(slot, limit, Router.ALWAYS_ADMITTED), result -> {});
