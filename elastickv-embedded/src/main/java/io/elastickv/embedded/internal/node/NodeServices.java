@@ -40,8 +40,6 @@ import io.elastickv.embedded.internal.transaction.CallExecutor;
 import io.elastickv.embedded.internal.transaction.Transactions;
 import io.elastickv.embedded.internal.transaction.commit.Coordinators;
 import io.elastickv.embedded.internal.transaction.commit.Resolver;
-import io.elastickv.embedded.internal.transport.Rpc;
-import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.watch.ChangePolls;
 import io.elastickv.embedded.internal.watch.Decoder;
 import io.elastickv.embedded.internal.watch.KeyWatch;
@@ -135,8 +133,8 @@ public final class NodeServices {
                 store,
                 context.threads().callbacks(),
                 key -> watch(key, true).on(threads));
-        NodeFunctions nodeFunctions = new NodeFunctions(
-                self, store, context.router(), functionPeers(context.rpc()), executor, application.bodies());
+        NodeFunctions nodeFunctions =
+                new NodeFunctions(self, store, context.router(), context.rpc(), executor, application.bodies());
         context.rpc().register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());
         this.functions = nodeFunctions;
         this.sets = new Sets(store, nodeFunctions);
@@ -178,20 +176,6 @@ public final class NodeServices {
     private @Nullable ExportableShard exportable(int id) {
         LocalShard shard = context.shards().get(id);
         return shard == null ? null : shard.exportable();
-    }
-
-    private static NodeFunctions.Peers functionPeers(Rpc rpc) {
-        return new NodeFunctions.Peers() {
-            @Override
-            public void call(String peer, byte[] request, long timeoutNanos, RpcCallback callback) {
-                rpc.call(peer, RpcMethods.CALL_FUNCTION, request, timeoutNanos, callback);
-            }
-
-            @Override
-            public boolean reaches(String peer) {
-                return rpc.reaches(peer);
-            }
-        };
     }
 
     <K, V> DistributedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {

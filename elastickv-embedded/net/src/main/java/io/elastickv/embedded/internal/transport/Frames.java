@@ -264,7 +264,6 @@ final class Frames {
 
     private static ByteBuffer payload(ByteBuffer in) {
         int length = in.getInt();
-
         ByteBuffer payload = in.slice(in.position(), length);
         in.position(in.position() + length);
         return payload;

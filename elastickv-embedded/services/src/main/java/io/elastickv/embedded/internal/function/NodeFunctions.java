@@ -12,7 +12,7 @@ import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.transaction.CallExecutor;
 import io.elastickv.embedded.internal.transaction.Transactions;
-import io.elastickv.embedded.internal.transport.RpcCallback;
+import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.time.Duration;
 import java.util.List;
@@ -22,14 +22,6 @@ import java.util.function.Supplier;
 
 /** Implements {@link Functions} for a node: validates each call and starts a {@link RoutedCall}. Thread-safe. */
 public final class NodeFunctions implements Functions {
-
-    /** Sends function calls to other nodes. The receiving node passes each call to its {@link #handler}. */
-    public interface Peers {
-        void call(String peer, byte[] request, long timeoutNanos, RpcCallback callback);
-
-        /** Returns whether this node has a connection to the peer. */
-        boolean reaches(String peer);
-    }
 
     /**
      * The limit on the keys and the argument of an internal call, which keeps the request below the size of a message.
@@ -45,8 +37,7 @@ public final class NodeFunctions implements Functions {
      *
      * @param threads runs the functions
      */
-    public NodeFunctions(
-            String self, Store store, Router router, Peers peers, CallExecutor executor, Executor threads) {
+    public NodeFunctions(String self, Store store, Router router, Rpc peers, CallExecutor executor, Executor threads) {
         this.store = store;
         this.runner = new FunctionRunner(store, executor, threads);
         CallChannels channels = new CallChannels(store.scheduler().randomId());

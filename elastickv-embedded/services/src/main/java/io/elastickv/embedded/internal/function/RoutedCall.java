@@ -8,8 +8,10 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.transaction.CallId;
+import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
@@ -37,12 +39,7 @@ final class RoutedCall {
      * @param store completes futures and runs timers directly, without the application's executor
      */
     record Context(
-            String self,
-            Store store,
-            NodeFunctions.Peers peers,
-            FunctionRoutes routes,
-            FunctionRunner runner,
-            CallChannels channels) {}
+            String self, Store store, Rpc peers, FunctionRoutes routes, FunctionRunner runner, CallChannels channels) {}
 
     /** Completes on any thread, including an event loop. */
     final CompletableFuture<Bytes> result = new CompletableFuture<>();
@@ -151,7 +148,8 @@ final class RoutedCall {
         }
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         sentCopies.add(ended);
-        node.peers.call(target, ByteWriter.encode(sent), Math.max(1, sent.timeoutNanos()), new RpcCallback() {
+        byte[] payload = ByteWriter.encode(sent);
+        node.peers.call(target, RpcMethods.CALL_FUNCTION, payload, Math.max(1, sent.timeoutNanos()), new RpcCallback() {
             @Override
             public void success(ByteBuffer answer) {
                 answered(copy, target, ByteReader.decode("an answer", answer, FunctionAnswer::read));

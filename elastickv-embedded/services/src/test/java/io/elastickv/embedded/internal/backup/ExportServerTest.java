@@ -17,7 +17,6 @@ import io.elastickv.embedded.internal.files.FaultyFiles;
 import io.elastickv.embedded.internal.raft.ReplicaFixture;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessage.AppendRequest;
 import io.elastickv.embedded.internal.storage.checkpoint.EntrySink;
-import io.elastickv.embedded.internal.transport.EncodedMessage;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.RpcHandler;
 import java.io.IOException;
@@ -143,11 +142,6 @@ class ExportServerTest {
             if (bytes == null) {
                 bytes = all.array();
             }
-        }
-
-        @Override
-        public void reply(EncodedMessage answer) {
-            throw new UnsupportedOperationException();
         }
 
         private String reason() {

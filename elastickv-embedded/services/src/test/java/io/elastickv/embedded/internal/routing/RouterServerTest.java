@@ -21,7 +21,6 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Request;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Response;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
-import io.elastickv.embedded.internal.transport.EncodedMessage;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
@@ -79,11 +78,6 @@ class RouterServerTest {
             if (!bytes.complete(parts[0])) {
                 throw new AssertionError("answered twice");
             }
-        }
-
-        @Override
-        public void reply(EncodedMessage answer) {
-            throw new AssertionError("not used here");
         }
     }
 

@@ -20,7 +20,6 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.routing.ClientFixture.Sent;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Response;
 import io.elastickv.embedded.internal.routing.RouterProtocol.Status;
-import io.elastickv.embedded.internal.transport.EncodedMessage;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import java.nio.ByteBuffer;
@@ -167,11 +166,6 @@ final class WaitTermsTest {
             @Override
             public void reply(byte[]... parts) {
                 answer.complete(parts[0]);
-            }
-
-            @Override
-            public void reply(EncodedMessage message) {
-                answer.completeExceptionally(new AssertionError("the router answers with byte arrays"));
             }
         });
         return RouterProtocol.decodeResponse(ByteBuffer.wrap(answer.join()));

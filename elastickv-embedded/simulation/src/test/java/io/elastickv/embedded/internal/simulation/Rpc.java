@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.simulation;
 
-import io.elastickv.embedded.internal.transport.EncodedMessage;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
@@ -85,12 +84,5 @@ final class Rpc implements Responder {
         } else {
             caller.simulation.network.call(callee.number, caller.node.number, completion);
         }
-    }
-
-    @Override
-    public void reply(EncodedMessage answer) {
-        ByteBuffer bytes = ByteBuffer.allocate(answer.size());
-        answer.writeTo(bytes);
-        reply(bytes.array());
     }
 }

@@ -29,7 +29,7 @@ final class GroupLoads {
     /**
      * Takes the first measurement and registers the handler that sends measurements to other nodes.
      *
-     * @param storage has the local replica, or is null if the node is storage-less
+     * @param storage the storage of the local replica, or null if the node is storage-less
      */
     GroupLoads(
             @Nullable GroupStorage storage,

@@ -23,7 +23,6 @@ import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
-import io.elastickv.embedded.internal.transport.EncodedMessage;
 import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
@@ -198,11 +197,6 @@ final class TransferFixture implements AutoCloseable {
                             callback.success(all.flip());
                         }
                     });
-                }
-
-                @Override
-                public void reply(EncodedMessage answer) {
-                    throw new AssertionError("not used");
                 }
             });
         });

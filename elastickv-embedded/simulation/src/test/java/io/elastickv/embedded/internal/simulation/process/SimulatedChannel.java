@@ -11,7 +11,6 @@ import io.elastickv.embedded.internal.transport.Discovered;
 import io.elastickv.embedded.internal.transport.EncodedMessage;
 import io.elastickv.embedded.internal.transport.NodeChannel;
 import io.elastickv.embedded.internal.transport.PeerAddress;
-import io.elastickv.embedded.internal.transport.Responder;
 import io.elastickv.embedded.internal.transport.RpcCallback;
 import io.elastickv.embedded.internal.transport.RpcFailure;
 import io.elastickv.embedded.internal.transport.RpcHandler;
@@ -308,19 +307,11 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
             return;
         }
         try {
-            handler.handle(senderOf(from), request, new Responder() {
-                @Override
-                public void reply(byte[]... parts) {
-                    ByteArrayOutputStream all = new ByteArrayOutputStream();
-                    Arrays.stream(parts).forEach(all::writeBytes);
-                    reply(EncodedMessage.of(all.toByteArray()));
-                }
-
-                @Override
-                public void reply(EncodedMessage answer) {
-                    ByteBuffer bytes = encode(answer);
-                    respond.accept(callback -> callback.success(bytes));
-                }
+            handler.handle(senderOf(from), request, parts -> {
+                ByteArrayOutputStream all = new ByteArrayOutputStream();
+                Arrays.stream(parts).forEach(all::writeBytes);
+                ByteBuffer bytes = encode(EncodedMessage.of(all.toByteArray()));
+                respond.accept(callback -> callback.success(bytes));
             });
         } catch (RejectedExecutionException e) {
             respond.accept(callback -> callback.failure(RpcFailure.NO_ANSWER));
