@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** What the protocol for disposable instances needs from its node. Thread-safe; the methods may block. */
@@ -137,6 +138,9 @@ interface LocalNode {
 
     /** Returns whether the local replica is the partner in a verdict, and knows no later configuration. */
     boolean isStillLoserOf(int group, Pair verdict);
+
+    /** See {@link io.elastickv.embedded.internal.node.directory.Identities#directoriesAfter}. */
+    int directoriesAfter(String member, Predicate<String> matches);
 
     /** See {@link io.elastickv.api.ClusterView#lostMajorities}. */
     List<LostMajority> lostMajorities(Set<String> lost);

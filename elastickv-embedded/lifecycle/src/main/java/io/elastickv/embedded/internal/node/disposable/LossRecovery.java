@@ -58,19 +58,31 @@ final class LossRecovery {
      * Returns the absent members that the record has given up. A later instance with such a name is not fenced, and may
      * be serving on the other side of a partition.
      */
-    private static Set<String> decided(ClusterRecord record, NodeView view) {
+    private Set<String> decided(ClusterRecord record, NodeView view) {
         Set<String> decided = view.members(false);
-        decided.retainAll(record.lost);
-        view.members().forEach((name, id) -> {
-            if (record.instances.containsKey(id) && !record.lost.contains(name + "@" + id)) {
-                decided.remove(name);
-            }
-        });
+        decided.removeIf(name -> !record.lost.contains(name) || newDirectories(record, view, name) > 0);
         return decided;
     }
 
-    private static boolean isDecided(ClusterRecord record, NodeView view) {
-        return !decided(record, view).isEmpty() || record.lost.containsAll(directories(view));
+    private boolean isDecided(ClusterRecord record, NodeView view) {
+        return (!decided(record, view).isEmpty() || record.lost.containsAll(directories(view)))
+                && view.members().keySet().stream().noneMatch(name -> hasLaterLoss(record, view, name));
+    }
+
+    /** Returns whether a member has replaced a directory that the decision has not given up. */
+    private boolean hasLaterLoss(ClusterRecord record, NodeView view, String name) {
+        boolean survived =
+                !record.lost.contains(name) && record.lost.stream().anyMatch(one -> one.startsWith(name + "@"));
+        return newDirectories(record, view, name) > (survived ? 0 : 1);
+    }
+
+    /** Returns how many new directories a member has had since the decision. */
+    private int newDirectories(ClusterRecord record, NodeView view, String name) {
+        if (record.lost.stream().noneMatch(one -> one.contains("@"))) {
+            // An earlier release has recorded only names, so only a listed successor can be recognized.
+            return record.instances.containsKey(view.members().get(name)) ? 1 : 0;
+        }
+        return context.node().directoriesAfter(name, id -> record.lost.contains(name + "@" + id));
     }
 
     /**

@@ -308,6 +308,11 @@ final class RunningNode implements LocalNode {
     }
 
     @Override
+    public int directoriesAfter(String member, Predicate<String> matches) {
+        return node.membership().identities().directoriesAfter(member, matches);
+    }
+
+    @Override
     public List<LostMajority> lostMajorities(Set<String> lost) {
         return node.majorities().find(lost, config.environment().nanoTime() + RECOVERY_TIMEOUT.toNanos());
     }

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -92,6 +93,29 @@ public final class Identities {
     public boolean isReplaced(String node, String id) {
         ClusterLayout known = layout;
         return known != null && known.knows(node, id) && !id.equals(known.nodeIdOf(node));
+    }
+
+    /**
+     * Returns how many directories a member has had after the newest directory that matches. If none matches, all of
+     * the member's directories count. A placeholder from {@link #abandon} can match, but does not count.
+     */
+    public int directoriesAfter(String node, Predicate<String> matches) {
+        ClusterLayout known = Objects.requireNonNull(layout);
+        Member member = known.member(node).orElse(null);
+        if (member == null) {
+            return 0;
+        }
+        int count = matches.test(member.nodeId()) ? 0 : 1;
+        for (DirectoryReplacement one : known.replacements()) {
+            if (one.node().equals(node) && one.since() > member.since()) {
+                if (matches.test(one.nodeId())) {
+                    count = 0;
+                } else if (!one.nodeId().endsWith(NONE)) {
+                    count++;
+                }
+            }
+        }
+        return count;
     }
 
     /** Returns the message that explains why the replaced directory {@code id} cannot rejoin the cluster. */

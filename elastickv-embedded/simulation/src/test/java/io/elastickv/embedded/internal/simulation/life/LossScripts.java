@@ -192,7 +192,7 @@ interface LossScripts {
     @Test
     default void continuesWhenLostInstancesReturnEmptyBetweenTheDecisionAndTheRecovery() {
         script(life -> {
-            List<Instance> all = loseTwoAndDelayTheRecovery(life);
+            List<Instance> all = loseAllButOneAndDelayTheRecovery(life, 3);
 
             all.subList(1, 3).forEach(lost -> life.restart(lost, false));
             life.pass(5 * SECOND);
@@ -204,17 +204,11 @@ interface LossScripts {
     @Test
     default void anAcceptedLossDoesNotCoverALaterInstanceWithTheSameName() {
         script(life -> {
-            List<Instance> all = loseTwoAndDelayTheRecovery(life);
+            List<Instance> all = loseAllButOneAndDelayTheRecovery(life, 3);
             Instance survivor = all.get(0);
             Instance returned = life.restart(all.get(1), false);
             life.pass(5 * SECOND);
-            life.heal();
-            life.awaitClosely(() -> NodeInspection.leadsCatalog((EmbeddedNode) survivor.node));
-            life.instances.forEach(instance -> instance.databaseFault = SimulatedDatabase.Fault.DOWN);
-            life.pass(20 * SECOND);
-            assertThat(life.database.values("lost")).contains("m2");
-            assertThat(survivor.replicas()).allMatch(voters -> voters.size() == 2);
-            life.checks.lossIsAllowed = false;
+            recoverAndKeepTheDecision(life, survivor, 2);
 
             life.isolate(List.of(returned));
             life.pass(3 * SECOND);
@@ -226,12 +220,73 @@ interface LossScripts {
         });
     }
 
-    /** Destroys two of three instances. The survivor records the loss, and then loses its meeting place. */
-    private static List<Instance> loseTwoAndDelayTheRecovery(Life life) {
+    @Test
+    default void anAcceptedLossDoesNotCoverASuccessorThatTheRecordHasNeverListed() {
+        script(life -> {
+            List<Instance> all = loseAllButOneAndDelayTheRecovery(life, 3);
+            Instance survivor = all.get(0);
+            all.get(1).settings = builder -> builder.seeds(survivor.endpoint());
+            Instance unlisted = life.restart(all.get(1), false);
+            unlisted.databaseFault = SimulatedDatabase.Fault.DOWN;
+            life.pass(5 * SECOND);
+            recoverAndKeepTheDecision(life, survivor, 2);
+            assertThat(life.database.values("instance")).hasSize(1);
+
+            life.isolate(List.of(unlisted));
+            life.pass(3 * SECOND);
+            survivor.databaseFault = SimulatedDatabase.Fault.NONE;
+            life.pass(10 * SECOND);
+            assertThat(life.serving(life.all())).isZero();
+            life.settle();
+        });
+    }
+
+    @Test
+    default void anAcceptedLossDoesNotCoverASecondEmptyReturnWhileALostInstanceIsAbsent() {
+        script(life -> {
+            life.settings = builder -> builder.replicationFactor(5).replaceDeadNodesAfter(Duration.ofSeconds(90));
+            List<Instance> all = loseAllButOneAndDelayTheRecovery(life, 4);
+            Instance survivor = all.get(0);
+            all.subList(1, 3).forEach(lost -> life.restart(lost, false));
+            life.pass(5 * SECOND);
+            recoverAndKeepTheDecision(life, survivor, 3);
+            assertThat(survivor.members()).contains("m4");
+
+            life.allowLoss();
+            life.all().subList(1, 3).forEach(lost -> life.restart(lost, false));
+            life.pass(3 * SECOND);
+            life.settle();
+            assertThat(life.database.number("losses")).isEqualTo(2);
+        });
+    }
+
+    @Test
+    default void carriesOutADecisionThatHasOnlyNames() {
+        script(life -> {
+            loseAllButOneAndDelayTheRecovery(life, 3);
+            life.database.removeLines("lost=.*@.*");
+            life.settle();
+            assertThat(life.database.number("losses")).isEqualTo(1);
+        });
+    }
+
+    /** Lets the survivor rebuild the groups. No instance can remove the decision from the record meanwhile. */
+    private static void recoverAndKeepTheDecision(Life life, Instance survivor, int replicas) {
+        survivor.databaseFault = SimulatedDatabase.Fault.NONE;
+        life.awaitClosely(() -> NodeInspection.leadsCatalog((EmbeddedNode) survivor.node));
+        life.instances.forEach(instance -> instance.databaseFault = SimulatedDatabase.Fault.DOWN);
+        life.pass(20 * SECOND);
+        assertThat(life.database.values("lost")).contains("m2");
+        assertThat(survivor.replicas()).allMatch(voters -> voters.size() == replicas);
+        life.checks.lossIsAllowed = false;
+    }
+
+    /** Destroys all instances but one. The survivor records the loss, and then loses its meeting place. */
+    private static List<Instance> loseAllButOneAndDelayTheRecovery(Life life, int instances) {
         life.acceptsLoss = true;
-        List<Instance> all = life.startSettled(3);
+        List<Instance> all = life.startSettled(instances);
         life.allowLoss();
-        all.subList(1, 3).forEach(Instance::end);
+        all.subList(1, instances).forEach(Instance::end);
         life.pass(15 * SECOND);
         life.awaitClosely(() -> life.database.number("losses") > 0);
         all.get(0).databaseFault = SimulatedDatabase.Fault.DOWN;

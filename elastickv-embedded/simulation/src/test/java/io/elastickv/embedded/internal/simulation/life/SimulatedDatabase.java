@@ -4,6 +4,7 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
 import io.elastickv.embedded.MeetingPlace;
+import io.elastickv.embedded.internal.node.directory.CheckedText;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -69,6 +70,14 @@ final class SimulatedDatabase {
 
     long number(String field) {
         return values(field).stream().mapToLong(Long::parseLong).sum();
+    }
+
+    /** Removes the lines that match a regular expression from the record. */
+    void removeLines(String regex) {
+        String old = record.text();
+        String body = old.substring(0, old.lastIndexOf('\n', old.length() - 2) + 1);
+        String text = CheckedText.seal(body.replaceAll("(?m)^" + regex + "\n", ""));
+        record = new MeetingPlace.Entry(text, text);
     }
 
     private boolean write(Instance writer, MeetingPlace.@Nullable Entry expected, String text) {
