@@ -134,7 +134,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
                 this::refuse);
 
         this.services = new NodeServices(new ServiceContext(
-                config, channel.rpc(), router, shards, threads, callbacks, version, membership::clusterId));
+                config, channel.rpc(), router, shards, threads, callbacks, clock, version, membership::clusterId));
         this.backups = services.backups();
         Store store = services.store();
         this.control = new ControlProtocol(context, membership.changes());
@@ -197,7 +197,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         }
         this.closing = new Closing(config, this::handOverAndEnd);
         if (storage != null) {
-            services.limitHistories(storage.memory(), clock);
+            services.limitHistories(storage.memory());
         }
         if (log != null) {
             log.onFailure(
@@ -232,7 +232,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         enterCluster();
         abandonment.begin();
         threads.everyEvenIfBlocked(STATUS_MILLIS, false, this::broadcastStatus);
-        services.begin(clock, lifecycle::isOpen);
+        services.begin(lifecycle::isOpen);
         placement.begin(threads);
         threads.everyUnlessIdle(
                 REPAIR_MILLIS, () -> membership.repair(placement.catalog().state()));

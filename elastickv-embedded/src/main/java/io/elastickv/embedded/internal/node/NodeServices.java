@@ -49,7 +49,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,7 +102,7 @@ public final class NodeServices {
                                 callbacks.listening()));
         String self = config.name();
         this.context = context;
-        this.coordinators = new Coordinators(config.wallMillis());
+        this.coordinators = new Coordinators(context.clock());
         Store plain = new Store(
                 context.router(), callbacks.completing(), config.calls().requestTimeout());
         Transactions transactions =
@@ -195,9 +194,9 @@ public final class NodeServices {
      * Starts reporting the node's memory use. Also starts limiting the memory of the watch histories, which are the
      * recent changes that the node's replicas keep for watches, and evicting Redis keys.
      */
-    public void limitHistories(MemoryGuard guard, LongSupplier wallMillis) {
+    public void limitHistories(MemoryGuard guard) {
         memory = guard;
-        new HistoryKeeper(context, store, guard, wallMillis).begin();
+        new HistoryKeeper(context, store, guard, context.clock()).begin();
         EvictionRounds rounds = new EvictionRounds(
                 eviction,
                 store,
@@ -214,13 +213,12 @@ public final class NodeServices {
      * Schedules the periodic tasks, which remove expired keys, sessions, exports and unused pages, and resolve overdue
      * transactions.
      *
-     * @param wallMillis the clock that determines when keys expire
      * @param open returns whether the node serves requests
      */
-    public void begin(LongSupplier wallMillis, BooleanSupplier open) {
+    public void begin(BooleanSupplier open) {
         NodeThreads threads = context.threads();
         Collection<? extends LocalShard> shards = context.shards().values();
-        new Evictor(shards, threads.readers(), wallMillis, context.config().environment()::nanoTime)
+        new Evictor(shards, threads.readers(), context.clock(), context.config().environment()::nanoTime)
                 .begin(threads, open);
         SessionLimits limits = context.config().environment().adapt(SessionLimits.class, SessionLimits.DEFAULTS);
         new SessionKeeper(limits, shards, context.version(), Replica::clockMillis).begin(threads);

@@ -8,12 +8,14 @@ import io.elastickv.embedded.internal.node.replica.LocalShard;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.transport.Rpc;
 import java.util.Map;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
  * The parts of a node that a replication engine provides to the {@link NodeServices}.
  *
  * @param shards a live, thread-safe view of this node's open replicas by group ID
+ * @param clock the wall clock that follows the majority, by which the log is stamped and keys expire
  * @param clusterId supplies the cluster ID, which is empty until the cluster has formed
  */
 public record ServiceContext(
@@ -23,5 +25,6 @@ public record ServiceContext(
         Map<Integer, ? extends LocalShard> shards,
         NodeThreads threads,
         Callbacks callbacks,
+        LongSupplier clock,
         ClusterVersion version,
         Supplier<String> clusterId) {}

@@ -200,13 +200,10 @@ public final class QueueCalls extends Batcher<PendingOperation<Enqueue, Long>, C
     protected @Nullable CombinedCall takeBatch() {
         long nowNanos = store.nanoTime();
         long timeoutNanos = store.timeout().toNanos();
-        long deadlineNanos = nowNanos + timeoutNanos;
+
         for (Deque<? extends PendingOperation<?, ?>> operations : List.of(pending, settlements)) {
             while (!operations.isEmpty() && operations.getFirst().deadlineNanos() - nowNanos < timeoutNanos / 10) {
                 late.add(operations.removeFirst().result());
-            }
-            if (!operations.isEmpty() && operations.getFirst().deadlineNanos() - deadlineNanos < 0) {
-                deadlineNanos = operations.getFirst().deadlineNanos();
             }
         }
         if (pending.isEmpty() && settlements.isEmpty() && (waiters.isEmpty() || !mayHaveMessages)) {
@@ -219,6 +216,7 @@ public final class QueueCalls extends Batcher<PendingOperation<Enqueue, Long>, C
         // All operations in one call share the call's deadline, which is the earliest of their own deadlines. An
         // operation whose own deadline is much later is left for another call, because this call could otherwise make
         // the operation time out far too early.
+        long deadlineNanos = earliestDeadlineNanos(nowNanos);
         long latestNanos = deadlineNanos + timeoutNanos / 4;
         CombinedCall call = new CombinedCall(
                 skipEnqueues
@@ -239,6 +237,17 @@ public final class QueueCalls extends Batcher<PendingOperation<Enqueue, Long>, C
         mayHaveMessages = false;
         calling = new CompletableFuture<>();
         return call;
+    }
+
+    /** Returns the deadline for a request that starts now, so that no waiting operation outlasts its own deadline. */
+    private synchronized long earliestDeadlineNanos(long nowNanos) {
+        long deadlineNanos = nowNanos + store.timeout().toNanos();
+        for (Deque<? extends PendingOperation<?, ?>> operations : List.of(pending, settlements)) {
+            if (!operations.isEmpty() && operations.getFirst().deadlineNanos() - deadlineNanos < 0) {
+                deadlineNanos = operations.getFirst().deadlineNanos();
+            }
+        }
+        return deadlineNanos;
     }
 
     private static <O, R> List<PendingOperation<O, R>> take(
@@ -285,7 +294,7 @@ public final class QueueCalls extends Batcher<PendingOperation<Enqueue, Long>, C
                 .orElse(0);
         Futures.consume(
                 Futures.guarded(() -> MessageReader.read(
-                        store,
+                        store.until(earliestDeadlineNanos(store.nanoTime())),
                         keys,
                         receipts.stream().map(Receipt::id).toList(),
                         call.beganNanos() + TimeUnit.MILLISECONDS.toNanos(visibilityMillis))),

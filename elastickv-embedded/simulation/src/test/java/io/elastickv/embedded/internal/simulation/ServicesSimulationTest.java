@@ -10,6 +10,7 @@ import io.elastickv.api.DistributedQueue;
 import io.elastickv.api.KeySlot;
 import io.elastickv.embedded.SeedCount;
 import io.elastickv.embedded.internal.command.Command;
+import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.Router;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Properties;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -73,6 +75,63 @@ class ServicesSimulationTest {
                 .satisfies(counts -> assertThat(counts.delayed()).isEqualTo(3));
     }
 
+    /** The leader stamps the log with the clock of the majority, so its functions must use that clock too. */
+    @Test
+    void messagesStayHiddenIfTheLeadersClockIsBehind() {
+        List<Long> delayed = new ArrayList<>();
+        Simulation simulation = withoutFaults(client -> client.scheduler.executeBlocking(() -> {
+            DistributedQueue<Long> queue = client.queues.queue("hidden", Codecs.int64());
+            client.process.simulation.node(leaderOf(client, queue)).wallOffsetMillis = -20_000;
+            for (long job = 0; job < 3; job++) {
+                queue.enqueue(job, Duration.ofSeconds(10));
+            }
+            delayed.add(queue.counts().delayed());
+        }));
+
+        simulation.run();
+
+        assertThat(delayed).containsExactly(3L);
+    }
+
+    @Test
+    void anEnqueueEndsInTimeBehindAReceiveThatCannotReadItsMessage() {
+        List<Long> overrunNanos = new ArrayList<>();
+        Simulation simulation = withoutFaults(first -> {
+            boolean leads = first.process.node.name.equals(leaderOf(first, slowQueue(first)));
+            ClientLayer client =
+                    leads ? first.process.simulation.services.clients().get(1) : first;
+            client.scheduler.executeBlocking(() -> enqueueBehindAStalledReceive(client, overrunNanos));
+        });
+        simulation.run();
+
+        assertThat(overrunNanos)
+                .singleElement()
+                .satisfies(nanos -> assertThat(nanos).isBetween(-SECOND / 2, SECOND / 2));
+    }
+
+    private static void enqueueBehindAStalledReceive(ClientLayer client, List<Long> overrunNanos) {
+        Simulation simulation = client.process.simulation;
+        DistributedQueue<Long> queue = slowQueue(client);
+        queue.enqueue(1L);
+        client.sleep(SECOND / 10);
+        Futures.ignore(queue.receiveAsync(Duration.ZERO), "receiving");
+        long deadlineNanos = simulation.time.now() + client.store.timeout().toNanos();
+        queue.enqueueAsync(2L).whenComplete((id, failure) -> overrunNanos.add(simulation.time.now() - deadlineNanos));
+
+        // The node sees the receipt after the visibility timeout, and can then no longer reach the leader.
+        client.process.pause();
+        simulation.time.after(SECOND / 2, () -> simulation.network.isolate(client.process.node.number, true));
+        simulation.time.after(SECOND, client.process::resume);
+    }
+
+    private static String leaderOf(ClientLayer client, DistributedQueue<?> queue) {
+        return client.router.openTable().ofSlot(KeySlot.of(queue.storeKey())).leader();
+    }
+
+    private static DistributedQueue<Long> slowQueue(ClientLayer client) {
+        return client.queues.queue("slow", Codecs.int64()).withVisibilityTimeout(Duration.ofMillis(500));
+    }
+
     @Test
     void aCallbackThatBlocksIsDetected() {
         Bytes key = Bytes.utf8("key");
@@ -83,7 +142,7 @@ class ServicesSimulationTest {
         assertThatThrownBy(simulation::run).hasMessageContaining("a callback or an event loop blocked");
     }
 
-    /** Returns a simulation in which one node runs {@code action} after the cluster has formed. */
+    /** Returns a simulation in which one of five nodes runs {@code action} after the cluster has formed. */
     private static Simulation withoutFaults(Consumer<ClientLayer> action) {
         // This workload refuses no requests.
         Mutation bank = new Mutation() {
@@ -92,7 +151,12 @@ class ServicesSimulationTest {
                 return Set.of(ServicePlan.Kind.BANK);
             }
         };
-        Simulation simulation = new Simulation(Scenario.withServices(1, bank), bank, Set.of());
+        Simulation simulation = LongStream.range(1, 1_000)
+                .mapToObj(seed -> new Simulation(Scenario.withServices(seed, bank), bank, Set.of()))
+                .filter(each -> each.nodes.size() == 5 && each.scenario.faultyNanos >= 6 * SECOND)
+                .filter(each -> each.services.plan.timeout.toSeconds() == 3)
+                .findFirst()
+                .orElseThrow();
         simulation.time.at(2 * SECOND, () -> {
             ClientLayer client = simulation.services.clients().get(0);
             client.scheduler.execute(() -> action.accept(client));

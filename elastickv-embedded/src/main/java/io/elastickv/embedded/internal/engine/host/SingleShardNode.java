@@ -105,7 +105,7 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
 
         Map<Integer, LocalShard> shards = storage == null ? Map.of() : Map.of(GroupRoute.GROUP, storage.shard);
         ServiceContext context = new ServiceContext(
-                config, rpc, router, shards, threads, callbacks, engine.version(), this::clusterIdText);
+                config, rpc, router, shards, threads, callbacks, clock, engine.version(), this::clusterIdText);
         this.services = new NodeServices(context);
         ControlClient control = new ControlClient(config.environment(), rpc);
         this.loads = new GroupLoads(storage, rpc, roster, control, steady);
@@ -121,9 +121,9 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
         } else {
             storage.connect(engine, this::failSoon);
             storage.begin(services.backups()::isReserved, router.fullNodes(), roster::broadcast);
-            services.limitHistories(storage.memory, clock);
+            services.limitHistories(storage.memory);
         }
-        services.begin(clock, lifecycle::isOpen);
+        services.begin(lifecycle::isOpen);
         threads.everyEvenIfBlocked(STATUS_MILLIS, false, roster::broadcast);
         threads.everyEvenIfBlocked(POLL_MILLIS, false, this::poll);
         threads.every(STATUS_MILLIS, loads::measure);
