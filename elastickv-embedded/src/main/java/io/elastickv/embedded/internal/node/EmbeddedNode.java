@@ -12,7 +12,6 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeLoops;
 import io.elastickv.embedded.internal.node.base.Peers;
 import io.elastickv.embedded.internal.node.base.Utilization;
-import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
 import io.elastickv.embedded.internal.node.control.ControlProtocol;
 import io.elastickv.embedded.internal.node.control.Departure;
 import io.elastickv.embedded.internal.node.control.ReadinessCheck;
@@ -464,11 +463,6 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
             hindrance = Optional.ofNullable(deployment.readinessProblem()).orElse(hindrance);
         }
         return hindrance == null ? null : entry.withRefusals(hindrance);
-    }
-
-    /** Returns the counters of checkpoints and snapshot transfers, or null if the node stores no data. */
-    public CheckpointMetrics.@Nullable Counts checkpointCounts() {
-        return storage == null ? null : storage.checkpoints().figures().counts();
     }
 
     /** Returns this node's open replicas by group ID. */

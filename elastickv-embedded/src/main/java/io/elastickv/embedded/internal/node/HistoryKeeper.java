@@ -66,12 +66,12 @@ final class HistoryKeeper {
     private final Map<LocalShard, Sent> lastSent = new WeakHashMap<>();
     private final Set<LocalShard> inFlight = ConcurrentHashMap.newKeySet();
 
-    HistoryKeeper(ServiceContext context, Store store, MemoryGuard memory, LongSupplier wallMillis) {
+    HistoryKeeper(ServiceContext context, Store store, MemoryGuard memory) {
         this.environment = context.config().environment();
         this.context = context;
         this.store = store.direct();
         this.memory = memory;
-        this.wallMillis = wallMillis;
+        this.wallMillis = context.clock();
     }
 
     /** Starts the periodic checks. */

@@ -196,7 +196,7 @@ public final class NodeServices {
      */
     public void limitHistories(MemoryGuard guard) {
         memory = guard;
-        new HistoryKeeper(context, store, guard, context.clock()).begin();
+        new HistoryKeeper(context, store, guard).begin();
         EvictionRounds rounds = new EvictionRounds(
                 eviction,
                 store,

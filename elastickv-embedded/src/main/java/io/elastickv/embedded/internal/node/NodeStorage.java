@@ -5,7 +5,6 @@ import io.elastickv.embedded.internal.common.Environment;
 import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
-import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
 import io.elastickv.embedded.internal.node.control.MemoryReservations;
 import io.elastickv.embedded.internal.node.directory.DataDirectory;
 import io.elastickv.embedded.internal.node.directory.NodeDirectory;
@@ -25,7 +24,6 @@ import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.placement.catalog.ClusterLayout;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
-import io.elastickv.embedded.internal.raft.log.NodeLogStats;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.transport.ClusterChannel;
@@ -223,24 +221,7 @@ public final class NodeStorage implements AutoCloseable {
 
     /** Returns the counters of the log, the checkpoints and the snapshot transfers. */
     NodeMetrics metrics() {
-        return metrics(log.stats(), checkpoints.figures().counts());
-    }
-
-    /** Converts the counters of a log and of checkpoints to the public type. */
-    public static NodeMetrics metrics(NodeLogStats stats, CheckpointMetrics.Counts counts) {
-        return new NodeMetrics(
-                stats.fsyncs(),
-                stats.frames(),
-                stats.records(),
-                stats.bytes(),
-                counts.written(),
-                counts.writtenBytes(),
-                counts.failed(),
-                counts.running(),
-                counts.installed(),
-                counts.installedBytes(),
-                counts.served(),
-                counts.servedBytes());
+        return checkpoints.figures().with(log.stats());
     }
 
     /**

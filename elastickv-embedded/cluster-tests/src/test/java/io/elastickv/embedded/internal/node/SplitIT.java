@@ -155,7 +155,7 @@ final class SplitIT {
             assertCounts(cluster, counts);
             long installed = Awaitility.await("a snapshot of each shard")
                     .atMost(SplitCluster.PATIENCE)
-                    .until(() -> node(cluster, away).checkpointCounts().installed(), count -> count >= 2);
+                    .until(() -> node(cluster, away).metrics().snapshotsInstalled(), count -> count >= 2);
             // Each shard needs one snapshot, and the catalog may need one. Only an election justifies another snapshot,
             // because the new leader may discard the entries that follow its predecessor's snapshot.
             long elections = sumOfTerms(survivor) - termsBefore;

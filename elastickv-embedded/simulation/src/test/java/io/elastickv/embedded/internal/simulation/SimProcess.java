@@ -5,7 +5,7 @@ import static io.elastickv.embedded.internal.simulation.VirtualTime.MILLI;
 import static io.elastickv.embedded.internal.simulation.VirtualTime.SECOND;
 
 import io.elastickv.api.KeySlot;
-import io.elastickv.embedded.internal.node.checkpoint.CheckpointMetrics;
+import io.elastickv.api.NodeMetrics;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
@@ -157,9 +157,9 @@ final class SimProcess {
         }
         replicas.values().forEach(Replica::count);
         replicas.values().forEach(simulation.partitions.coverage::crashed);
-        CheckpointMetrics.Counts counts = real == null ? layer.figures.counts() : real.node.checkpointCounts();
-        simulation.checkpoints += counts.written();
-        simulation.installed += counts.installed();
+        NodeMetrics counts = real == null ? layer.figures.with(log.stats()) : real.node.metrics();
+        simulation.checkpoints += counts.checkpointsWritten();
+        simulation.installed += counts.snapshotsInstalled();
     }
 
     /**

@@ -113,7 +113,7 @@ final class GroupStorage implements AutoCloseable {
     }
 
     NodeMetrics metrics() {
-        return NodeStorage.metrics(log.stats(), shard.figures().counts());
+        return shard.figures().with(log.stats());
     }
 
     /** Hands the leadership to another member, so that the others need not wait for an election timeout. */

@@ -1,5 +1,7 @@
 package io.elastickv.embedded.internal.node.checkpoint;
 
+import io.elastickv.api.NodeMetrics;
+import io.elastickv.embedded.internal.raft.log.NodeLogStats;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -15,31 +17,13 @@ public final class CheckpointMetrics {
     private final LongAdder served = new LongAdder();
     private final LongAdder servedBytes = new LongAdder();
 
-    /**
-     * The values of the counters since the node started.
-     *
-     * @param written the number of checkpoints written for local replicas
-     * @param writtenBytes the total size of the written checkpoints, including files reused from earlier checkpoints
-     * @param failed the number of checkpoints that could not be written
-     * @param running the number of checkpoints currently being written
-     * @param installed the number of snapshots fetched from other replicas and installed
-     * @param installedBytes the total size of the installed snapshots
-     * @param served the number of snapshots that other nodes started to fetch from this node
-     * @param servedBytes the number of snapshot bytes sent to other nodes
-     */
-    public record Counts(
-            long written,
-            long writtenBytes,
-            long failed,
-            int running,
-            long installed,
-            long installedBytes,
-            long served,
-            long servedBytes) {}
-
-    /** Returns the current values of the counters. */
-    public Counts counts() {
-        return new Counts(
+    /** Returns the current values of these counters, together with the counters of the node's log. */
+    public NodeMetrics with(NodeLogStats log) {
+        return new NodeMetrics(
+                log.fsyncs(),
+                log.frames(),
+                log.records(),
+                log.bytes(),
                 written.sum(),
                 writtenBytes.sum(),
                 failed.sum(),

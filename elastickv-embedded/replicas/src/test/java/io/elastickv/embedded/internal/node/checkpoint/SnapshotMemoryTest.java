@@ -102,7 +102,7 @@ class SnapshotMemoryTest {
         for (int attempt = 0; attempt < 3; attempt++) {
             assertThat(fetch().failure).hasMessageContaining("does not fit").hasMessageContaining("of heap");
         }
-        assertThat(leader.figures.counts().servedBytes()).isZero();
+        assertThat(leader.metrics().snapshotBytesServed()).isZero();
         assertThat(follower.get("key-7")).isNotEmpty();
 
         follower.physical = heap(MB, 2 * MB);

@@ -62,9 +62,9 @@ class SnapshotTransferTest {
         fixture.run(SECOND);
         assertThat(follower.machine.appliedIndex()).isEqualTo(300);
         assertSame(leader, follower, 300);
-        assertThat(follower.figures.counts().installed()).isEqualTo(1);
-        assertThat(leader.figures.counts().served()).isEqualTo(1);
-        assertThat(leader.figures.counts().servedBytes()).isGreaterThan(3_000_000);
+        assertThat(follower.metrics().snapshotsInstalled()).isEqualTo(1);
+        assertThat(leader.metrics().snapshotsServed()).isEqualTo(1);
+        assertThat(leader.metrics().snapshotBytesServed()).isGreaterThan(3_000_000);
     }
 
     @Test
@@ -106,10 +106,10 @@ class SnapshotTransferTest {
         assertThat(end.failure).isNull();
         fixture.install(end);
         assertSame(leader, follower, 500);
-        assertThat(leader.figures.counts().served())
+        assertThat(leader.metrics().snapshotsServed())
                 .as("it went on with the same")
                 .isEqualTo(1);
-        assertThat(leader.figures.counts().servedBytes())
+        assertThat(leader.metrics().snapshotBytesServed())
                 .as("hardly anything was sent twice")
                 .isLessThan(2 * leader.directory.manifests().get(0).totalBytes());
     }
@@ -140,8 +140,8 @@ class SnapshotTransferTest {
         assertThat(second.failure).isNull();
         fixture.install(second);
         assertSame(next, follower, 300);
-        assertThat(next.figures.counts().servedBytes()).isPositive();
-        assertThat(old.figures.counts().servedBytes()).isPositive();
+        assertThat(next.metrics().snapshotBytesServed()).isPositive();
+        assertThat(old.metrics().snapshotBytesServed()).isPositive();
     }
 
     @Test

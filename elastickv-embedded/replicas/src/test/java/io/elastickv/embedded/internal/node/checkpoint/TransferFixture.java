@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.node.checkpoint;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.elastickv.api.NodeMetrics;
 import io.elastickv.embedded.internal.command.Command;
 import io.elastickv.embedded.internal.command.CommandCodec;
 import io.elastickv.embedded.internal.command.Envelope;
@@ -18,6 +19,7 @@ import io.elastickv.embedded.internal.placement.plan.model.MemoryRoom;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots;
 import io.elastickv.embedded.internal.raft.contract.GroupSnapshots.Incoming;
 import io.elastickv.embedded.internal.raft.core.model.Configuration;
+import io.elastickv.embedded.internal.raft.log.NodeLogStats;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointDirectory;
@@ -146,6 +148,10 @@ final class TransferFixture implements AutoCloseable {
         @Override
         public void close() {
             machine.close();
+        }
+
+        NodeMetrics metrics() {
+            return figures.with(new NodeLogStats(0, 0, 0, 0, 0, 0));
         }
     }
 
