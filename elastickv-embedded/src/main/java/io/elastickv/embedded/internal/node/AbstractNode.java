@@ -85,7 +85,7 @@ public abstract class AbstractNode
     /**
      * Starts a node. Returns as soon as its network is up; the cluster may form later.
      *
-     * @param constructor creates the node, and passes on what must be released if the creation fails
+     * @param constructor creates the node, and registers the cleanup actions to run if the creation fails
      * @throws IllegalStateException if the directory or the port cannot be used, or the data cannot be read
      */
     protected static <N extends AbstractNode> N launch(

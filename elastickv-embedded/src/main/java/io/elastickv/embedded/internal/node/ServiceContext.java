@@ -15,7 +15,8 @@ import java.util.function.Supplier;
  * The parts of a node that a replication engine provides to the {@link NodeServices}.
  *
  * @param shards a live, thread-safe view of this node's open replicas by group ID
- * @param clock the wall clock that follows the majority, by which the log is stamped and keys expire
+ * @param clock the wall clock, corrected to agree with the majority of the members. Log timestamps, key expiry and
+ *     transactions must all use this clock.
  * @param clusterId supplies the cluster ID, which is empty until the cluster has formed
  */
 public record ServiceContext(

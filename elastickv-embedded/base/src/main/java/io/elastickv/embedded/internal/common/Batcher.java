@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * Lets concurrent requests share batches. This class keeps the pending requests, limits the batches in flight and
  * decides when a batch starts. A subclass combines the requests, sends the batch and delivers the outcome. Thread-safe.
  *
- * <p>A request starts a batch if the limit allows one, and otherwise waits. A batch that ends or is overtaken passes
- * its place on to the next batch. The place becomes free when there is nothing left to send.
+ * <p>A request starts a batch if the limit allows one, and otherwise waits. When a batch ends, the next batch starts
+ * with the requests that have arrived meanwhile. {@link Overtaking} can let the next batch start earlier.
  *
  * @param <T> a request
  * @param <B> a batch
@@ -99,8 +99,8 @@ public abstract class Batcher<T, B> {
      * Creates an idle batcher.
      *
      * @param maxDelayNanos the maximum delay to which {@code overtaking} refers
-     * @param starter runs the tasks that take and send a batch, which includes the requests that arrive until the task
-     *     runs. If null, a batch is taken as soon as it is due, so that the batch cannot grow further.
+     * @param starter runs the task that takes and sends a batch. Requests can join the batch until that task runs. If
+     *     null, a batch is taken as soon as it is due, so that the batch cannot grow further.
      */
     protected Batcher(
             int maxInFlight,
@@ -161,7 +161,7 @@ public abstract class Batcher<T, B> {
         return pending.size() == 1 ? () -> ahead.successor.fireWithin(maxDelayNanos) : () -> {};
     }
 
-    /** Ensures another call of {@link #takeBatch} although no request has arrived. Do not hold the lock. */
+    /** Starts a batch without a new request, unless a batch is in flight. Call this method without holding the lock. */
     protected final void advance() {
         Runnable start;
         synchronized (this) {
@@ -179,7 +179,7 @@ public abstract class Batcher<T, B> {
         return scheduleBatch != null ? scheduleBatch : takeNext();
     }
 
-    /** Takes a batch or frees its place. Returns the action that must follow without the lock. */
+    /** Takes the next batch, if any. Returns an action that the caller must run after releasing the lock. */
     private synchronized Runnable takeNext() {
         B batch = takeBatch();
         if (batch == null) {

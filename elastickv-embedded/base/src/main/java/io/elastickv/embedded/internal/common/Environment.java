@@ -47,7 +47,7 @@ public class Environment {
         return System.currentTimeMillis();
     }
 
-    /** Returns a generator for pauses and samples. Only the calling thread may use the generator. */
+    /** Returns a random generator for delays and sampling. Only the calling thread may use the generator. */
     public RandomGenerator random() {
         return ThreadLocalRandom.current();
     }
@@ -85,7 +85,7 @@ public class Environment {
         daemons(name).newThread(task).start();
     }
 
-    /** Creates a queue on whose method {@code take} one thread may block. */
+    /** Creates a blocking queue for one consumer thread, which may wait only in {@code take}. */
     public BlockingQueue<Runnable> newQueue() {
         return new LinkedBlockingQueue<>();
     }
@@ -112,9 +112,9 @@ public class Environment {
     }
 
     /**
-     * Returns the part that a node uses in place of the given one. A real process returns {@code part} itself. The
-     * simulation observes the part, lowers its limits, or adds faults. Called only while a node or a replica is
-     * assembled.
+     * Returns the given component of a node, or a replacement for that component. A real process returns {@code part}
+     * itself. The simulation observes the part, lowers its limits, or adds faults. Called only while a node or a
+     * replica is assembled.
      */
     public <T> T adapt(Class<T> type, T part) {
         return part;

@@ -7,8 +7,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A meeting place as the layers see it. The methods have the contract of the public interface {@code MeetingPlace},
- * which belongs to the builder's package and is therefore above the layers.
+ * The internal counterpart of the public interface {@code MeetingPlace}, with the same contract. The lower modules
+ * cannot use the public interface, because that interface is in the top module.
  */
 public interface MeetingStore {
     /** A record with the version by which the store recognizes it. */

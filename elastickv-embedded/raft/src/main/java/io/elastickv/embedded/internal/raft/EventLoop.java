@@ -204,7 +204,7 @@ public final class EventLoop implements Executor, AutoCloseable {
 
     /**
      * Checks, if assertions are enabled, that the calling thread may use the state that belongs to this event loop.
-     * Before the loop runs and after it has ended, any thread may.
+     * Before the loop runs and after it has ended, the check passes on any thread.
      */
     public void assertInLoop() {
         assert inLoop() || terminated || (!parked && thread.getState() == Thread.State.NEW)

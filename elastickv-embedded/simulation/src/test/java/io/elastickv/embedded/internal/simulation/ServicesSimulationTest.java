@@ -54,7 +54,7 @@ class ServicesSimulationTest {
         run(Long.getLong("sim.first", 1_000_000), Long.getLong("sim.services.soak", 20_000), threads);
     }
 
-    /** Such a leader leaves the shard's clock ahead of the clocks of all nodes. */
+    /** A former leader with a fast clock leaves the shard's clock ahead of the clocks of all nodes. */
     @Test
     void messagesStayHiddenAfterALeaderWhoseClockWasAhead() {
         List<DistributedQueue.Counts> seen = new ArrayList<>();

@@ -28,7 +28,7 @@ public record KeyUse(
         boolean wholeShard,
         Consumer<Lookups> lookups) {
 
-    /** Receives the reads that only a replica can turn into keys. */
+    /** Receives descriptions of the reads whose keys a replica must look up in the shard's state. */
     public interface Lookups {
         /** The command deletes those of the keys that have expired and are not locked. */
         void expiredKeys(List<byte[]> keys);

@@ -97,8 +97,8 @@ final class ClusterRecord {
     boolean accepted;
 
     /**
-     * The names of the members without which the survivors must continue, and each member at that decision as
-     * {@code name@directory}.
+     * The names of the members without which the survivors must continue. Also contains each member's directory ID at
+     * the time of that decision, as {@code name@directory}.
      */
     final Set<String> lost = new TreeSet<>();
 

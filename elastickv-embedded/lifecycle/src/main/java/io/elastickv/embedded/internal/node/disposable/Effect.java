@@ -15,7 +15,7 @@ sealed interface Effect {
     /** Founds a cluster from the record's backups in the background, and reports the outcome as an event. */
     record Restore(ClusterRecord record, long floorMillis) implements Effect {}
 
-    /** Tells the application why the node needs an operator, or with null that the node needs none. */
+    /** Tells the application why the node needs an operator. A null reason clears the report. */
     record ReportBlocked(@Nullable String reason) implements Effect {}
 
     /** Starts the drain of this node, or of an absent member if that member is disposable. */
@@ -38,7 +38,9 @@ sealed interface Effect {
         STOP_JOINING,
         /** Lets the cluster that this node has founded serve requests. */
         SERVE,
-        /** Starts to deliver {@link LifecycleCore#onHandOverTick}, until the data is safe or the time is up. */
+        /**
+         * Calls {@link LifecycleCore#onHandOverTick} periodically, until the data is safe or the hand-over times out.
+         */
         START_HAND_OVER,
         /** Reports that the node's data is safe elsewhere. */
         COMPLETE_HAND_OVER

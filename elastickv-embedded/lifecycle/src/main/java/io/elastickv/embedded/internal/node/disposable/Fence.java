@@ -57,7 +57,7 @@ final class Fence {
     /** Records that a poll has found that this node may serve, and that the node has answered any roll call. */
     synchronized void polled(long beganNanos) {
         long until = beganNanos + VALID_NANOS;
-        // A poll that succeeds too late to count is as good as a failed poll.
+        // A poll that succeeds too late to count is treated as a failed poll.
         polling &= nanos.getAsLong() - beganNanos >= FAILING_NANOS;
         extend(until);
     }

@@ -18,19 +18,20 @@ import org.jspecify.annotations.Nullable;
  * event and returns the effects, which the {@link LifecycleDriver} carries out. The class does no I/O, reads no clock
  * and is not thread-safe. docs/internals/architecture.md has a diagram of the states.
  *
- * <p>A new node joins the cluster that the record names. If no cluster runs, the first node to claim the record founds
- * one from the last backup. A stopping node is drained. If all members are stopping, they advance through the last
- * states together, and the catalog's leader writes the final backup.
+ * <p>The nodes coordinate through the {@link ClusterRecord} in the meeting place. A new node joins the cluster that
+ * this record names. If no cluster runs, the first node to register as the founder creates a cluster from the last
+ * backup. A stopping node is drained. If all members are stopping, they advance through the last states together, and
+ * the catalog's leader writes the final backup.
  */
 final class LifecycleCore {
     /** The states. From {@link #MEMBER} on, a node never returns to an earlier state. */
     enum State {
-        /** No running cluster is known. The node claims the founding as soon as the record permits. */
+        /** No running cluster is known. The node registers as the founder as soon as the record permits. */
         WAITING,
         JOINING,
         /** The node cannot enter a cluster until an operator accepts a loss. */
         BLOCKED,
-        /** The node has claimed the founding, and imports the last backup. */
+        /** The node has registered as the founder, and imports the last backup. */
         RESTORING,
         /** The new cluster has its data, but serves nothing until the record names it. */
         RESTORED,
@@ -69,7 +70,7 @@ final class LifecycleCore {
             long nanos,
             long wallMillis) {}
 
-    /** How far the versions skip ahead if this node's clock is behind the previous cluster's clocks. */
+    /** How far the entries' versions skip ahead if this node's clock is behind the previous cluster's clocks. */
     private static final long SKIP_MILLIS = 60_000;
 
     /** How long the stopping members wait for an unreachable member before they stop without it. */
@@ -88,10 +89,10 @@ final class LifecycleCore {
     private String problem = "the meeting place has not answered yet";
     private long floorMillis;
 
-    /** The backups whose newest one is a final backup that could not be loaded. */
+    /** The record's list of backups when the final backup was found to be damaged, or null. */
     private @Nullable List<Backup> damaged;
 
-    /** Creates the state machine of a node that does not found a first cluster before {@code mayFoundNanos}. */
+    /** Creates the state machine. If the record is new, the node founds no cluster before {@code mayFoundNanos}. */
     LifecycleCore(String name, NodeConfig.Deployment settings, RollCall rollCall, long mayFoundNanos) {
         this.name = name;
         this.settings = settings;
@@ -190,7 +191,7 @@ final class LifecycleCore {
         }));
     }
 
-    /** Changes the record if the loss is accepted, and otherwise asks for an operator. */
+    /** Returns the change as an effect if the loss is accepted. Otherwise blocks the node until an operator acts. */
     private Effect onceAccepted(ClusterRecord seen, String loss, Consumer<ClusterRecord> change) {
         if (seen.accepted || settings.acceptsLoss()) {
             return new Effect.UpdateRecord(change);
@@ -220,7 +221,7 @@ final class LifecycleCore {
     }
 
     private void claimIn(ClusterRecord record, Poll poll) {
-        // A roll call can only replace a founder that is listed.
+        // The founder must be listed in the record, or a roll call could not detect its crash.
         if (record.state == ClusterRecord.State.RUNNING || !record.instances.containsKey(poll.self.id())) {
             return;
         }
@@ -234,7 +235,7 @@ final class LifecycleCore {
             floorMillis = record.state == ClusterRecord.State.NEW ? 0 : floor;
             record.highMillis = Math.max(record.highMillis, floorMillis);
             record.founder = poll.self.id();
-            // Until the cluster runs, its directory is as worthless as that of a cluster that has ended.
+            // List the new cluster as ended until it runs, so that no node resumes from a partly restored directory.
             record.addFormer(poll.clusterToFound);
         }
     }
@@ -306,7 +307,8 @@ final class LifecycleCore {
         if (!closeRequested || state != State.SEALED) {
             effects.add(new Effect.Fail(reason));
         }
-        // A sealed node cannot tell whether the successor started from the final backup, unless no loss was counted.
+        // The data is safe if the record shows a final backup. A new cluster may already have replaced that state. If
+        // no loss was recorded meanwhile, the new cluster has started from the final backup.
         if (state == State.SEALED
                 && before != null
                 && (record.losses == before.losses
@@ -325,7 +327,7 @@ final class LifecycleCore {
     }
 
     List<Effect> onHandOverRequested() {
-        // After a dismissal, the hand-over only finds that the node has ended.
+        // A node that has ended starts the hand-over too, so that the caller receives a result.
         return beginsToDrain() || hasEnded() ? List.of(Plain.START_HAND_OVER) : List.of();
     }
 

@@ -19,12 +19,15 @@ import org.slf4j.LoggerFactory;
 final class LifecycleDriver {
     private static final Logger LOG = LoggerFactory.getLogger(LifecycleDriver.class);
 
-    /** How long a node with seeds or a discovery looks for a cluster that is older than its meeting place. */
+    /**
+     * How long a node with seeds or a discovery searches before it founds a cluster. A cluster may already be running
+     * without a record, if the meeting place was configured later.
+     */
     private static final long SEARCH_NANOS = 5_000_000_000L;
 
     private static final long HAND_OVER_TICK_MILLIS = 25;
 
-    /** Only the polling thread uses the roll call, also inside the core. */
+    /** Shared with the core. Used only by the polling thread. */
     final RollCall rollCall;
 
     private final LifecycleContext context;
@@ -60,12 +63,15 @@ final class LifecycleDriver {
         return Objects.requireNonNull(backups);
     }
 
-    /** Returns whether the hand-over has saved the data. The result is late if the meeting place hangs. */
+    /**
+     * Returns a future for whether the hand-over has saved the data. If a call to the meeting place hangs, the future
+     * can complete after the hand-over's timeout.
+     */
     CompletableFuture<Boolean> handedOver() {
         return handedOver;
     }
 
-    /** Calls the core while no other thread does. */
+    /** Applies a function to the core while holding the lock. */
     synchronized <T> T ask(Function<LifecycleCore, T> question) {
         return question.apply(core);
     }

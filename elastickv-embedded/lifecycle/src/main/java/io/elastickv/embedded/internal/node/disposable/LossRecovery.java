@@ -36,7 +36,7 @@ final class LossRecovery {
 
     /** Takes the next step on a member that lacks a majority of some group. */
     void step(ClusterRecord seen, NodeView view) throws IOException {
-        // The survivor with the first name acts for all survivors.
+        // The survivor whose name sorts first acts for all survivors.
         if (!view.members(true).stream().findFirst().orElse("").equals(context.name())) {
             return;
         }
@@ -55,8 +55,8 @@ final class LossRecovery {
     }
 
     /**
-     * Returns the absent members that the record has given up. A later instance with such a name is not fenced, and may
-     * be serving on the other side of a partition.
+     * Returns the absent members that the record declares lost. Excludes a later instance with the same name, because
+     * that instance is not fenced and may be serving on the other side of a partition.
      */
     private Set<String> decided(ClusterRecord record, NodeView view) {
         Set<String> decided = view.members(false);
@@ -69,7 +69,7 @@ final class LossRecovery {
                 && view.members().keySet().stream().noneMatch(name -> hasLaterLoss(record, view, name));
     }
 
-    /** Returns whether a member has replaced a directory that the decision has not given up. */
+    /** Returns whether a member has lost a data directory whose loss the recorded decision does not cover. */
     private boolean hasLaterLoss(ClusterRecord record, NodeView view, String name) {
         boolean survived =
                 !record.lost.contains(name) && record.lost.stream().anyMatch(one -> one.startsWith(name + "@"));
@@ -79,7 +79,8 @@ final class LossRecovery {
     /** Returns how many new directories a member has had since the decision. */
     private int newDirectories(ClusterRecord record, NodeView view, String name) {
         if (record.lost.stream().noneMatch(one -> one.contains("@"))) {
-            // An earlier release has recorded only names, so only a listed successor can be recognized.
+            // An earlier release wrote this decision, without directory IDs. A new directory can then be recognized
+            // only if its instance is listed in the record.
             return record.instances.containsKey(view.members().get(name)) ? 1 : 0;
         }
         return context.node().directoriesAfter(name, id -> record.lost.contains(name + "@" + id));
@@ -91,8 +92,8 @@ final class LossRecovery {
      */
     private boolean mayDecide(ClusterRecord record, NodeView view) {
         List<Instance> silent = rollCall.silent(record);
-        // A decision removes the silent instances from the record. If they return empty before it is carried out, a
-        // new decision is necessary although nobody is silent.
+        // A decision removes the silent instances from the record. If those instances restart with empty directories
+        // before the recovery ends, a new decision is necessary although no instance is silent.
         boolean hasLoss = !silent.isEmpty() || (!record.lost.isEmpty() && !isDecided(record, view));
         return record.isRunning(view.cluster())
                 && rollCall.hasEnded(record)
@@ -100,7 +101,10 @@ final class LossRecovery {
                 && record.members().stream().allMatch(one -> silent.contains(one) || isOnThisSide(one, view));
     }
 
-    /** The status of a removed founder is ignored until it has joined again, so only its connection counts. */
+    /**
+     * Returns whether this node reaches the instance. For a non-member, a connection is enough, because the members
+     * ignore the status messages of a removed founder until that node has joined again.
+     */
     private static boolean isOnThisSide(Instance other, NodeView view) {
         return view.isPresent(other.name(), other.id())
                 || (!view.members().containsKey(other.name())
@@ -108,8 +112,8 @@ final class LossRecovery {
     }
 
     /**
-     * Names the members' current directories. A decision gives up only the directories before these, so a member that
-     * returns empty once more needs a new decision.
+     * Returns each member with the ID of its current data directory, as {@code name@id}. The decision stores this list,
+     * so that a later loss of a directory is recognized and needs a new decision.
      */
     private static List<String> directories(NodeView view) {
         return view.members().entrySet().stream()
@@ -118,7 +122,7 @@ final class LossRecovery {
     }
 
     private void decide(ClusterRecord seen, NodeView view, Set<String> decided) throws IOException {
-        // Only an operator can declare a member lost that was never listed, because it has no fence.
+        // A member that was never listed in the record has no fence, so only an operator can declare that member lost.
         Set<String> lost = view.members(false);
         if (!seen.accepted) {
             Set<String> silent =

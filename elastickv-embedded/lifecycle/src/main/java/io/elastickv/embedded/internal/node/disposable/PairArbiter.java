@@ -25,7 +25,10 @@ final class PairArbiter {
     /** A node that reaches less than half of the members lets the larger side of a partition claim first. */
     private static final long MINORITY_PATIENCE_NANOS = 2_500_000_000L;
 
-    /** A lone node whose verdicts would leave some groups unavailable lets a partner with all groups claim first. */
+    /**
+     * How long an isolated node waits if its verdicts would leave some groups unavailable. A partner that has all
+     * groups can then claim its verdicts first.
+     */
     private static final long INCOMPLETE_PATIENCE_NANOS = 5_000_000_000L;
 
     private static final long STUCK_NANOS = 5_000_000_000L;

@@ -25,7 +25,7 @@ final class RecordPoller {
 
     private static final Logger LOG = LoggerFactory.getLogger(RecordPoller.class);
 
-    /** The time between two polls while something is happening. */
+    /** The time between two polls while the cluster is changing or unhealthy. */
     static final long STEP_MILLIS = 200;
 
     /** The time between two polls in a healthy cluster. */
@@ -107,7 +107,7 @@ final class RecordPoller {
         return context.nanos() - answeredNanos < 2 * HEALTHY_NANOS;
     }
 
-    /** Returns whether the node may not serve until it has read the record again. */
+    /** Returns whether the node must not serve until it has read the record again. */
     boolean isFenced() {
         return !fence.isOpen();
     }
@@ -124,7 +124,10 @@ final class RecordPoller {
         fence.tick(() -> mayServeWithoutRecord(view));
     }
 
-    /** The others may have begun the final backup without this node, which must not add writes when it returns. */
+    /**
+     * Stops serving if the cluster is sealed for its final backup. The other members may have begun that backup while
+     * this node was unreachable, so the backup would miss any further writes.
+     */
     private synchronized void checkSeal(NodeView view) {
         ClusterRecord record = last;
         clusterIsSealed = (record != null && record.isSealed())
@@ -137,7 +140,7 @@ final class RecordPoller {
         if (record == null && view.members(true).size() <= 1) {
             return false;
         }
-        // Without an operator, any instance that this node does not reach may be about to continue on its own.
+        // If losses are accepted automatically, any unreachable instance may be about to continue without this node.
         Map<String, String> instances = new HashMap<>(witnessed);
         if (record != null) {
             record.members().forEach(one -> instances.put(one.id(), one.name()));
@@ -152,7 +155,10 @@ final class RecordPoller {
         records.update(record -> record.accepted = true);
     }
 
-    /** Returns a future that completes when the polls have ended and the node has left the record, if it may. */
+    /**
+     * Returns a future that completes when polling has ended. If the node's data is no longer needed, the poller first
+     * tries to remove the node from the record.
+     */
     CompletableFuture<Boolean> ended() {
         return ended;
     }
@@ -264,7 +270,8 @@ final class RecordPoller {
         }
         registration.polled(record, last == null);
         if (last == null && disposable) {
-            // A probation can leave two voters, between which the meeting place must be able to decide.
+            // Keeping a new node's replicas as learners can leave a group with two voters. The meeting place must then
+            // be able to decide between those voters.
             node.listed(record.state == State.RUNNING
                     && view.cluster().isEmpty()
                     && record.members().stream().allMatch(Instance::arbitrated));
@@ -287,7 +294,7 @@ final class RecordPoller {
         }
     }
 
-    /** Deletes the streams that the final backups of earlier clusters have displaced. */
+    /** Deletes the old backups that the final backups of earlier clusters have made obsolete. */
     private void cleanUpOnce(NodeView view) {
         if (!cleanedUp && view.leadsCatalog()) {
             cleanedUp = true;

@@ -32,7 +32,10 @@ final class RollCall {
 
     private static final long YOUNG_NANOS = 30_000_000_000L;
 
-    /** The most that the time between two polls counts. The others cannot answer while the meeting place is down. */
+    /**
+     * The maximum time that one interval between polls adds to a roll call's duration. A longer interval may be an
+     * outage of the meeting place, during which the other instances cannot answer.
+     */
     private static final long MAX_STEP_NANOS = 3_000_000_000L;
 
     private final long startNanos;

@@ -64,7 +64,7 @@ final class Counters {
         instance.after(life.between(0, 20 * MILLI), () -> requireService(instance));
     }
 
-    /** Increments or reads every counter. The result tells whether all calls have succeeded. */
+    /** Increments or reads every counter. The result shows whether all calls have succeeded. */
     CompletableFuture<Boolean> callAll(Instance instance, boolean writes) {
         return counters.stream()
                 .map(counter -> call(instance, counter, writes))

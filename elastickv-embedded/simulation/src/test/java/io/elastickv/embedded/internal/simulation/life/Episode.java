@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Something that happens to a settled cluster. Afterwards, the cluster must settle again without a loss, a failed node
- * or an operator, unless the episode calls {@link Life#allowLoss}.
+ * A deployment change or a fault that is applied to a settled cluster. Afterwards, the cluster must settle again
+ * without a loss, a failed node or an operator, unless the episode calls {@link Life#allowLoss}.
  */
 enum Episode {
     /** Replaces the instances one at a time. */
@@ -164,7 +164,7 @@ enum Episode {
         }
     },
 
-    /** Separates a lone instance from a new one while their groups are becoming pairs. */
+    /** Separates a lone instance from a new one while their groups are growing to two voters. */
     PARTITION_WHILE_JOINING {
         @Override
         void run(Life life) {

@@ -6,7 +6,7 @@ import io.elastickv.embedded.Elastickv;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** How a life begins. A cluster that begins on volumes meets one fault, and is then converted to disposable nodes. */
+/** How a life begins. A cluster that begins on volumes suffers one fault, and is then converted to disposable nodes. */
 enum Founding {
     /** Disposable instances meet in the meeting place. */
     MEETING_PLACE,

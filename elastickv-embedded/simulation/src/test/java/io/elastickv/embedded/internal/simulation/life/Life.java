@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * plays the platform and the operator. A seed determines everything.
  */
 final class Life {
-    /** A broken assumption, which the checks must notice. */
+    /** A deliberate violation of one of the protocol's assumptions, which the checks must detect. */
     enum Bug {
         NONE,
         DATABASE_DOES_NOT_COMPARE,
@@ -181,7 +181,7 @@ final class Life {
         return instance;
     }
 
-    /** Takes an instance from the platform, which then neither calls nor restarts the instance. */
+    /** Stops managing an instance. The platform then neither calls nor restarts the instance. */
     Instance unmanage(Instance instance) {
         instances.remove(instance);
         return instance;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class LifeChecks {
     static final String RECORD_GOES_BACK = "the record goes back";
 
-    /** Whether the faults since the cluster last settled excuse a reported loss. */
+    /** Whether the faults since the cluster last settled justify a reported loss. */
     boolean lossIsAllowed;
 
     /** Whether a node may ask for its restart, although nothing is lost. */

@@ -121,7 +121,7 @@ final class SimulatedDatabase {
                 instance.impairedUntilNanos = Math.max(instance.impairedUntilNanos, life.now() + nanos);
             }
             boolean fails = fault == Fault.DOWN || (fault != Fault.NONE && fault != Fault.SLOW && life.chance(2));
-            // A request that is on its way takes effect even if its sender has given up or has died.
+            // A request in flight takes effect even if its sender has given up or has died.
             CompletableFuture<T> reply = new CompletableFuture<>();
             if (fault != Fault.DOWN && !instance.isDead() && (!fails || life.chance(2))) {
                 long lateNanos = fails && life.chance(2) ? life.between(0, 20 * SECOND) : 0;

@@ -31,8 +31,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A channel on the {@link VirtualNetwork}. Like the real channel, it pings the peers that it was told about, reports a
- * silent peer as unreachable, and drops the frames of other clusters and those for an earlier process.
+ * A channel on the {@link VirtualNetwork}. Like the real channel, this channel pings its known peers, reports a silent
+ * peer as unreachable, and drops the frames of other clusters and those for an earlier process.
  */
 final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
     private static final byte[] NO_CLUSTER = new byte[16];
@@ -151,7 +151,10 @@ final class SimulatedChannel implements NodeChannel, NodeChannel.AddressedRpc {
         List.copyOf(link.pending).forEach(call -> fail(link, call));
     }
 
-    /** Sends a frame, whose content receives the peer and the peer's link to this channel. Frames keep their order. */
+    /**
+     * Sends a frame. The content is an action that runs on arrival, with the peer and the peer's link to this channel
+     * as arguments. Frames keep their order.
+     */
     private void send(Link link, BiConsumer<SimulatedChannel, Link> content) {
         send(link, VirtualNetwork.Traffic.RPC, 0, content);
     }

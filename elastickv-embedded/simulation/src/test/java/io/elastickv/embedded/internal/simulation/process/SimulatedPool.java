@@ -15,7 +15,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
-/** A thread pool or timer of a simulated process. Tasks start in their order. */
+/** A thread pool or timer of a simulated process. Tasks start in the order of submission. */
 final class SimulatedPool extends AbstractExecutorService implements ScheduledExecutorService {
     /** The size of a pool that runs each task at once on the calling thread. */
     static final int CALLER_RUNS = 0;

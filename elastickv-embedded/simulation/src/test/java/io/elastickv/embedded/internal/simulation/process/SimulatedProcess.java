@@ -150,7 +150,7 @@ public class SimulatedProcess extends NodeEnvironment {
 
     // ---- blocking
 
-    /** Continues a blocked thread, once. */
+    /** Resumes a blocked thread at most once. */
     private static final class Wait implements Runnable {
         @Nullable
         Runnable resume;
@@ -320,7 +320,7 @@ public class SimulatedProcess extends NodeEnvironment {
 
     @Override
     public void start(EventLoop loop) {
-        // The loop's poller takes the steps.
+        // The SimulatedPoller runs the loop's iterations, so the loop needs no thread.
     }
 
     @Override

@@ -24,7 +24,7 @@ public final class VirtualNetwork {
         BULK
     }
 
-    /** Carries the frames between different processes in place of this network, and need not keep their order. */
+    /** Replaces this network's delivery of frames between processes. May reorder the frames. */
     public interface Carrier {
         /** Returns false if there is no room for the frame. */
         boolean carry(SimulatedProcess from, SimulatedProcess to, Traffic traffic, int bytes, Runnable delivery);

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * no context switch. An event must not block while it holds a monitor that another event needs.
  */
 public final class VirtualThreads {
-    /** The real time after which a simulation without a new event is waiting for something outside the simulation. */
+    /** The real time without a new event after which the simulation is considered stuck. */
     private static final long STUCK_SECONDS = Long.getLong("sim.stuckSeconds", 600);
 
     private static final Executor POOL = Environment.SYSTEM.newPool("simulation", Environment.UNBOUNDED);
@@ -100,7 +100,10 @@ public final class VirtualThreads {
         }
     }
 
-    /** Blocks the calling event. {@code resume} receives the action with which one later event must continue it. */
+    /**
+     * Blocks the calling event. {@code resume} receives an action that unblocks the event. Exactly one later event must
+     * run that action.
+     */
     public void block(Consumer<Runnable> resume) {
         SimulatedProcess own = process;
         Semaphore turn = new Semaphore(0);
