@@ -200,12 +200,7 @@ public final class QueueCalls extends Batcher<PendingOperation<Enqueue, Long>, C
     protected @Nullable CombinedCall takeBatch() {
         long nowNanos = store.nanoTime();
         long timeoutNanos = store.timeout().toNanos();
-
-        for (Deque<? extends PendingOperation<?, ?>> operations : List.of(pending, settlements)) {
-            while (!operations.isEmpty() && operations.getFirst().deadlineNanos() - nowNanos < timeoutNanos / 10) {
-                late.add(operations.removeFirst().result());
-            }
-        }
+        long deadlineNanos = nextDeadlineNanos(nowNanos);
         if (pending.isEmpty() && settlements.isEmpty() && (waiters.isEmpty() || !mayHaveMessages)) {
             if (waiters.isEmpty()) {
                 retired = true;
@@ -216,7 +211,6 @@ public final class QueueCalls extends Batcher<PendingOperation<Enqueue, Long>, C
         // All operations in one call share the call's deadline, which is the earliest of their own deadlines. An
         // operation whose own deadline is much later is left for another call, because this call could otherwise make
         // the operation time out far too early.
-        long deadlineNanos = earliestDeadlineNanos(nowNanos);
         long latestNanos = deadlineNanos + timeoutNanos / 4;
         CombinedCall call = new CombinedCall(
                 skipEnqueues
@@ -239,10 +233,17 @@ public final class QueueCalls extends Batcher<PendingOperation<Enqueue, Long>, C
         return call;
     }
 
-    /** Returns the deadline for a request that starts now, so that no waiting operation outlasts its own deadline. */
-    private synchronized long earliestDeadlineNanos(long nowNanos) {
-        long deadlineNanos = nowNanos + store.timeout().toNanos();
+    /**
+     * Moves the operations that are too close to their deadline to {@link #late}. Returns the deadline for a request
+     * that starts now, so that no other waiting operation outlasts its own deadline.
+     */
+    private synchronized long nextDeadlineNanos(long nowNanos) {
+        long timeoutNanos = store.timeout().toNanos();
+        long deadlineNanos = nowNanos + timeoutNanos;
         for (Deque<? extends PendingOperation<?, ?>> operations : List.of(pending, settlements)) {
+            while (!operations.isEmpty() && operations.getFirst().deadlineNanos() - nowNanos < timeoutNanos / 10) {
+                late.add(operations.removeFirst().result());
+            }
             if (!operations.isEmpty() && operations.getFirst().deadlineNanos() - deadlineNanos < 0) {
                 deadlineNanos = operations.getFirst().deadlineNanos();
             }
@@ -292,9 +293,11 @@ public final class QueueCalls extends Batcher<PendingOperation<Enqueue, Long>, C
                 .mapToLong(waiter -> waiter.demand.visibilityMillis())
                 .min()
                 .orElse(0);
+        Store reading = store.until(nextDeadlineNanos(store.nanoTime()));
+        failLateOperations();
         Futures.consume(
                 Futures.guarded(() -> MessageReader.read(
-                        store.until(earliestDeadlineNanos(store.nanoTime())),
+                        reading,
                         keys,
                         receipts.stream().map(Receipt::id).toList(),
                         call.beganNanos() + TimeUnit.MILLISECONDS.toNanos(visibilityMillis))),
