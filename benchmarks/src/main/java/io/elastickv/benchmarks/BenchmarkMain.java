@@ -255,20 +255,17 @@ public final class BenchmarkMain implements Callable<Integer> {
                     settings.with(builder -> customize(builder).tls(secret));
             return comparison.run("with TLS and without", encrypted, settings, directory);
         }
-        if (against != null) {
-            try (OtherBuild other = new OtherBuild(against)) {
-                if (!other.hasLibrary()) {
-                    throw new ParameterException(
-                            spec.commandLine(), "--against " + against + ": must be an elastickv-benchmarks.jar");
-                }
-                if (contention != null) {
-                    return new ContentionRun(turns, keys, valueBytes, load, other).run(contention, settings, directory);
-                }
+        try (OtherBuild other = against == null ? null : new OtherBuild(against)) {
+            if (other != null && !other.hasLibrary()) {
+                throw new ParameterException(
+                        spec.commandLine(), "--against " + against + ": must be an elastickv-benchmarks.jar");
+            }
+            if (contention != null) {
+                return new ContentionRun(turns, keys, valueBytes, load, other).run(contention, settings, directory);
+            }
+            if (other != null) {
                 return comparison.run("of this build and the other", settings, settings.with(other), directory);
             }
-        }
-        if (contention != null) {
-            return new ContentionRun(turns, keys, valueBytes, load, null).run(contention, settings, directory);
         }
         return new ThroughputRun(ops, outstanding, via, Duration.ofSeconds(warmupSeconds), window, keys, valueBytes)
                 .run(settings, directory);

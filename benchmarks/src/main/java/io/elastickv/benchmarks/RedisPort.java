@@ -22,17 +22,8 @@ record RedisPort(int port) {
      * @throws IOException if the program is missing or fails, which includes an error reply from the server
      */
     double benchmark(long requests, String arguments) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(List.of(
-                "redis-benchmark",
-                "-h",
-                "127.0.0.1",
-                "-p",
-                "" + port,
-                "-c",
-                "" + CLIENTS,
-                "-n",
-                "" + requests,
-                "--csv"));
+        List<String> command = new ArrayList<>(List.of("redis-benchmark", "-h", "127.0.0.1", "-p", "" + port));
+        command.addAll(List.of("-c", "" + CLIENTS, "-n", "" + requests, "--csv"));
         command.addAll(List.of(arguments.split(" ")));
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         try {
@@ -56,11 +47,7 @@ record RedisPort(int port) {
     void send(List<String> command) throws IOException {
         StringBuilder request = new StringBuilder("*" + command.size() + "\r\n");
         for (String word : command) {
-            request.append('$')
-                    .append(word.length())
-                    .append("\r\n")
-                    .append(word)
-                    .append("\r\n");
+            request.append("$" + word.length() + "\r\n" + word + "\r\n");
         }
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.setSoTimeout(120_000);

@@ -10,6 +10,7 @@ import io.elastickv.benchmarks.measure.Workload;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
@@ -59,8 +60,7 @@ record ThroughputRun(
     /** Runs all measurements, prints the results and returns the number of failed operations. */
     long run(BenchmarkCluster.Settings settings, Path directory) throws IOException, InterruptedException {
         long syncNanos = Baselines.appendAndSync(directory, BASELINE).getValueAtPercentile(50);
-        Histogram loopback = Baselines.pingPong(BASELINE);
-        long loopbackNanos = loopback.getValueAtPercentile(50);
+        long loopbackNanos = Baselines.pingPong(BASELINE).getValueAtPercentile(50);
         System.out.printf(
                 Locale.ROOT,
                 "baselines: append 100 B + fdatasync p50 %.0f us, loopback round trip of 100 B p50 %.0f us%n",
@@ -68,12 +68,9 @@ record ThroughputRun(
                 loopbackNanos / 1e3);
         Bytes[] keys = Workload.keys(keyCount);
         Bytes[] values = new Bytes[VALUES];
-        for (int i = 0; i < VALUES; i++) {
-            values[i] = Workload.value(i, valueBytes);
-        }
-        long failed = 0;
+        Arrays.setAll(values, i -> Workload.value(i, valueBytes));
         try (BenchmarkCluster cluster = new BenchmarkCluster(settings, directory)) {
-            failed += fill(cluster, keys, values);
+            long failed = fill(cluster, keys, values);
             System.out.println(
                     "op   via      outstanding     ops/s   p50 us   p99 us p99.9 us  CPU us/op  failed  fsyncs/s"
                             + " writes/fsync  of baseline");
@@ -84,8 +81,8 @@ record ThroughputRun(
                     }
                 }
             }
+            return failed;
         }
-        return failed;
     }
 
     /** Writes each key once, so that gets find a value and puts overwrite a value. */
@@ -147,11 +144,8 @@ record ThroughputRun(
         if (kind == Kind.PUT) {
             return store.put(key, value);
         }
-        return store.get(key).thenApply(found -> {
-            if (found.isEmpty()) {
-                throw new IllegalStateException("a key that was written earlier is missing");
-            }
-            return found;
-        });
+        return store.get(key)
+                .thenApply(found -> found.orElseThrow(
+                        () -> new IllegalStateException("a key that was written earlier is missing")));
     }
 }

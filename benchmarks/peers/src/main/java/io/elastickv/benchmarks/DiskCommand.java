@@ -1,5 +1,7 @@
 package io.elastickv.benchmarks;
 
+import static io.elastickv.benchmarks.measure.ProcessUsage.secondsSince;
+
 import io.elastickv.benchmarks.DiskCluster.Store;
 import io.elastickv.benchmarks.measure.Samples;
 import io.elastickv.samples.TemporaryDirectory;
@@ -169,10 +171,11 @@ final class DiskCommand implements Callable<Integer> {
                 cluster.askAll("ready");
                 cluster.saveKeys(next);
             }
-            if (next == end || since(printedNanos) >= 10) {
+            if (next == end || secondsSince(printedNanos) >= 10) {
+                double rate = (next - printedKeys) / secondsSince(printedNanos);
                 print(
                         "  %s %s: %,d of %,d keys after %.0f s, now %,.0f/s",
-                        action, cluster.name, next, end, since(began), (next - printedKeys) / since(printedNanos));
+                        action, cluster.name, next, end, secondsSince(began), rate);
                 printedNanos = System.nanoTime();
                 printedKeys = next;
             }
@@ -270,7 +273,7 @@ final class DiskCommand implements Callable<Integer> {
                 long began = System.nanoTime();
                 cluster.askAll("readers " + threads + " " + keys());
                 busy.add((double) max(cluster.askAll("probe " + seconds)));
-                reads.add(sum(cluster.askAll("succeeded")) / since(began));
+                reads.add(sum(cluster.askAll("succeeded")) / secondsSince(began));
                 stop(cluster);
             }
             print(
@@ -315,7 +318,7 @@ final class DiskCommand implements Callable<Integer> {
         long before = sum(cluster.askAll("succeeded"));
         boolean operated = false;
         for (int poll = 1, reached = 0; reached < 3; poll++) {
-            if (since(began) > timeout) {
+            if (secondsSince(began) > timeout) {
                 stop(cluster);
                 throw new IOException(figure + " did not fall to " + goal + " after " + operation
                         + " within --timeout; the planner reports " + cluster.ask(observer, "inaction"));
@@ -329,10 +332,10 @@ final class DiskCommand implements Callable<Integer> {
                 print(
                         "%s after %.0f s: %s %.2f, mean %,.0f calls/s, %s",
                         reached == 3 ? "done" : "  waiting",
-                        since(began),
+                        secondsSince(began),
                         figure,
                         value,
-                        (sum(cluster.askAll("succeeded")) - before) / since(began),
+                        (sum(cluster.askAll("succeeded")) - before) / secondsSince(began),
                         operations);
             }
         }
@@ -341,8 +344,7 @@ final class DiskCommand implements Callable<Integer> {
         stop(cluster);
     }
 
-    private void printLoad(String moment, DiskCluster cluster, String observer)
-            throws IOException, InterruptedException {
+    private void printLoad(String moment, DiskCluster cluster, String observer) throws InterruptedException {
         print(
                 "%s: %,.0f calls/s, %s %% of them on the busiest shard, imbalance of the nodes %.2f",
                 moment,
@@ -373,11 +375,11 @@ final class DiskCommand implements Callable<Integer> {
         return rates;
     }
 
-    private double rate(DiskCluster cluster) throws IOException, InterruptedException {
+    private double rate(DiskCluster cluster) throws InterruptedException {
         long before = sum(cluster.askAll("succeeded"));
         long began = System.nanoTime();
         TimeUnit.SECONDS.sleep(seconds);
-        return (sum(cluster.askAll("succeeded")) - before) / since(began);
+        return (sum(cluster.askAll("succeeded")) - before) / secondsSince(began);
     }
 
     private void stop(DiskCluster cluster) throws IOException {
@@ -398,10 +400,6 @@ final class DiskCommand implements Callable<Integer> {
 
     private static long max(List<String> answers) {
         return answers.stream().mapToLong(Long::parseLong).max().orElseThrow();
-    }
-
-    private static double since(long nanos) {
-        return (System.nanoTime() - nanos) / 1e9;
     }
 
     @SuppressWarnings("AnnotateFormatMethod") // The annotation is not a dependency of this module.

@@ -192,6 +192,7 @@ public final class ElasticCommand implements Callable<Integer> {
         ProcessUsage.printMachine();
         Duration window = Duration.ofSeconds(seconds);
         Duration settling = settle != null ? Duration.ofSeconds(settle) : window.dividedBy(2);
+        int baselineWindows = windows(baseline != null ? baseline : duration);
         Plot charts = new Plot("Throughput over time, with the placement operations");
         try (TemporaryDirectory data = workspace.create();
                 CpuQuota quota = new CpuQuota(quotaPercent, quotaMillis)) {
@@ -203,11 +204,7 @@ public final class ElasticCommand implements Callable<Integer> {
                     new HotShardRun(setup, rate, most, keysCount, Duration.ofSeconds(settle != null ? settle : 30))
                             .run(directory, keys);
                 case MOVING_HOT_SPOT ->
-                    new MovingHotSpotRun(
-                                    setup,
-                                    Duration.ofSeconds(dwell),
-                                    windows(baseline != null ? baseline : duration),
-                                    windows(duration))
+                    new MovingHotSpotRun(setup, Duration.ofSeconds(dwell), baselineWindows, windows(duration))
                             .run(directory);
                 case JOIN ->
                     new JoinRun(setup, settling, most, Duration.ofSeconds(duration != null ? duration : 60))

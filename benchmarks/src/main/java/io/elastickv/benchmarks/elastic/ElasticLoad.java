@@ -6,11 +6,11 @@ import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeySlot;
 import io.elastickv.benchmarks.measure.ClosedLoop;
 import io.elastickv.benchmarks.measure.Workload;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
 import java.util.function.LongToIntFunction;
+import java.util.stream.LongStream;
 import org.apache.commons.rng.UniformRandomProvider;
 import org.apache.commons.rng.sampling.distribution.RejectionInversionZipfSampler;
 import org.apache.commons.rng.sampling.distribution.SharedStateDiscreteSampler;
@@ -43,14 +43,11 @@ final class ElasticLoad {
 
     /** Returns {@code count} keys whose slots match the predicate. */
     static Bytes[] keysIn(IntPredicate slots, int count) {
-        List<Bytes> found = new ArrayList<>(count);
-        for (long i = 0; found.size() < count; i++) {
-            Bytes key = Workload.key(i);
-            if (slots.test(KeySlot.of(key))) {
-                found.add(key);
-            }
-        }
-        return found.toArray(new Bytes[0]);
+        return LongStream.iterate(0, i -> i + 1)
+                .mapToObj(Workload::key)
+                .filter(key -> slots.test(KeySlot.of(key)))
+                .limit(count)
+                .toArray(Bytes[]::new);
     }
 
     /** Returns a distribution that picks all keys with equal probability. */
@@ -66,9 +63,7 @@ final class ElasticLoad {
         UniformRandomProvider random = RandomSource.SPLIT_MIX_64.create(42L);
         SharedStateDiscreteSampler sampler = RejectionInversionZipfSampler.of(random, keys, exponent);
         int[] choices = new int[CHOICES];
-        for (int i = 0; i < CHOICES; i++) {
-            choices[i] = sampler.sample() - 1;
-        }
+        Arrays.setAll(choices, i -> sampler.sample() - 1);
         return index -> choices[(int) (index & CHOICES - 1)];
     }
 

@@ -18,12 +18,12 @@ final class ElasticProcesses implements AutoCloseable {
     private final ElastickvNode client;
 
     /** Starts {@code count} members, which the quota does not limit yet, and waits until the cluster is ready. */
-    ElasticProcesses(Path directory, int count, LoadSpreading spreading, CpuQuota quota) {
+    ElasticProcesses(Path directory, int count, ElasticSetup setup) {
         members = new LocalCluster<>(directory, member -> {
             List<String> command = ChildJvm.command(
-                    JVM_OPTIONS, ChildJvm.CLASS_PATH, ElasticProcesses.class, member.toArgument(), spreading);
+                    JVM_OPTIONS, ChildJvm.CLASS_PATH, ElasticProcesses.class, member.toArgument(), setup.spreading());
             ChildJvm child = ChildJvm.start("node " + member.name(), command, Redirect.INHERIT);
-            quota.add(child.process().pid());
+            setup.quota().add(child.process().pid());
             return child;
         });
         members.form(count, child -> child.ask("ready"));

@@ -3,7 +3,6 @@ package io.elastickv.benchmarks.elastic;
 import io.elastickv.benchmarks.measure.ClosedLoop;
 import io.elastickv.benchmarks.measure.Workload;
 import io.elastickv.embedded.LoadSpreading;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Consumer;
 
@@ -28,11 +27,6 @@ record ElasticSetup(
 
     /** The timeout of administrative requests. */
     static final Duration TIMEOUT = Duration.ofSeconds(30);
-
-    /** Starts a cluster whose nodes are not limited by the quota yet. */
-    ElasticProcesses start(Path directory, int nodes) {
-        return new ElasticProcesses(directory, nodes, spreading, quota);
-    }
 
     /** Starts half puts and half gets, spread evenly over all slots. */
     static ClosedLoop uniformLoad(ElasticProcesses cluster, int outstanding) {

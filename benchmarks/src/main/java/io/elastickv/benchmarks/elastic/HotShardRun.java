@@ -53,7 +53,7 @@ public record HotShardRun(ElasticSetup setup, double mostPerSecond, int mostSeco
     private long run(Path directory, String name, LongToIntFunction choice) throws InterruptedException {
         int outstanding = setup.outstanding();
         Duration window = setup.window();
-        try (ElasticProcesses cluster = setup.start(directory, 5)) {
+        try (ElasticProcesses cluster = new ElasticProcesses(directory, 5, setup)) {
             ClusterView view = cluster.client().cluster();
             ClusterAdmin admin = cluster.client().admin();
             admin.setAutomation(Automation.OFF, TIMEOUT);

@@ -28,7 +28,7 @@ record JoinRun(ElasticSetup setup, Duration settling, int mostSeconds, Duration 
 
     /** Runs the benchmark and returns the number of failed operations. */
     long run(Path directory) throws InterruptedException {
-        try (ElasticProcesses cluster = setup.start(directory, 3)) {
+        try (ElasticProcesses cluster = new ElasticProcesses(directory, 3, setup)) {
             ClusterView view = cluster.client().cluster();
             System.out.printf(
                     "== join: 3 processes, replication 3, half puts, half gets, %d outstanding, uniform keys%n",

@@ -41,7 +41,7 @@ record MovingHotSpotRun(ElasticSetup setup, Duration dwell, int baselineWindows,
 
     /** Runs the benchmark and returns the number of failed operations. */
     long run(Path directory) throws InterruptedException {
-        try (ElasticProcesses cluster = setup.start(directory, 5)) {
+        try (ElasticProcesses cluster = new ElasticProcesses(directory, 5, setup)) {
             ClusterView view = cluster.client().cluster();
             cluster.client().admin().setAutomation(Automation.OFF, TIMEOUT);
             setup.warm(cluster);

@@ -12,6 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.StringJoiner;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Measures the CPU time of each node process by kind of thread, starting when this object is created. */
 final class NodeCpu {
@@ -36,12 +37,10 @@ final class NodeCpu {
         }
 
         static Kind of(String threadName) {
-            for (Kind kind : values()) {
-                if (kind.names.matcher(threadName).matches()) {
-                    return kind;
-                }
-            }
-            return OTHER;
+            return Stream.of(values())
+                    .filter(kind -> kind.names.matcher(threadName).matches())
+                    .findFirst()
+                    .orElse(OTHER);
         }
     }
 

@@ -1,5 +1,7 @@
 package io.elastickv.benchmarks.elastic;
 
+import static io.elastickv.benchmarks.measure.ProcessUsage.secondsSince;
+
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
@@ -157,9 +159,5 @@ public final class OverloadCommand implements Callable<Integer> {
                 "%.2f (%.1f)",
                 succeeded.sum() / secondsSince(began) / capacity,
                 started / (double) seconds / capacity);
-    }
-
-    private static double secondsSince(long nanos) {
-        return (System.nanoTime() - nanos) / 1e9;
     }
 }

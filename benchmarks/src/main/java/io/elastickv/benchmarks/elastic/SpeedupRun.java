@@ -57,7 +57,7 @@ record SpeedupRun(ElasticSetup setup, List<Integer> sizes, boolean proportional,
     }
 
     private Result measure(Path directory, int nodes) throws InterruptedException {
-        try (ElasticProcesses cluster = setup.start(directory, nodes)) {
+        try (ElasticProcesses cluster = new ElasticProcesses(directory, nodes, setup)) {
             ClusterView view = cluster.client().cluster();
             ClosedLoop loop = ElasticSetup.uniformLoad(cluster, outstanding(nodes));
             ElasticWatch watch = new ElasticWatch(view, loop);

@@ -2,7 +2,6 @@ package io.elastickv.benchmarks.measure;
 
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -87,14 +86,9 @@ public final class Baselines {
     }
 
     private static void echo(ServerSocket server) {
-        byte[] buffer = new byte[MESSAGE_BYTES];
         try (Socket socket = server.accept()) {
             socket.setTcpNoDelay(true);
-            InputStream in = socket.getInputStream();
-            OutputStream out = socket.getOutputStream();
-            for (int n = in.read(buffer); n > 0; n = in.read(buffer)) {
-                out.write(buffer, 0, n);
-            }
+            socket.getInputStream().transferTo(socket.getOutputStream());
         } catch (IOException e) {
             // The client has closed the connection. If the connection failed instead, the client reports the error.
         }

@@ -3,6 +3,7 @@ package io.elastickv.benchmarks.measure;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -38,7 +39,7 @@ public final class ClosedLoop implements Load {
     private final AtomicLong started = new AtomicLong();
     private final LongAdder succeeded = new LongAdder();
     private final LongAdder failed = new LongAdder();
-    private final Map<String, Long> failures = new TreeMap<>();
+    private final Map<String, Long> failures = new ConcurrentHashMap<>();
     private final CountDownLatch lanes;
     private final Recorder latencyMicros = new Recorder(HIGHEST_MICROS, 3);
     private volatile boolean measuring;
@@ -85,9 +86,7 @@ public final class ClosedLoop implements Load {
 
     /** Returns the number of failures so far for each exception type. */
     public Map<String, Long> failures() {
-        synchronized (failures) {
-            return new TreeMap<>(failures);
-        }
+        return new TreeMap<>(failures);
     }
 
     /** Records the latency of successful operations from now until {@link #stop} is called. */
@@ -138,10 +137,8 @@ public final class ClosedLoop implements Load {
         failed.increment();
         Throwable cause = failure.getCause() != null ? failure.getCause() : failure;
         String kind = cause.getClass().getSimpleName();
-        synchronized (failures) {
-            if (failures.merge(kind, 1L, Long::sum) == 1) {
-                System.out.println("first " + kind + ": " + cause.getMessage());
-            }
+        if (failures.merge(kind, 1L, Long::sum) == 1) {
+            System.out.println("first " + kind + ": " + cause.getMessage());
         }
     }
 

@@ -11,7 +11,7 @@ import java.util.Locale;
 import javax.management.JMException;
 import javax.management.ObjectName;
 
-/** Reports the CPU and memory usage of this process. */
+/** Reports elapsed time, and the CPU and memory usage of this process. */
 public final class ProcessUsage {
 
     private static final OperatingSystemMXBean SYSTEM =
@@ -22,6 +22,11 @@ public final class ProcessUsage {
     /** Returns the CPU time of all threads in nanoseconds. */
     public static long cpuNanos() {
         return SYSTEM.getProcessCpuTime();
+    }
+
+    /** Returns the seconds that have elapsed since a reading of {@link System#nanoTime}. */
+    public static double secondsSince(long startNanos) {
+        return (System.nanoTime() - startNanos) / 1e9;
     }
 
     /** Returns the resident memory of a process, or -1 if the system is not Linux. */
@@ -74,38 +79,31 @@ public final class ProcessUsage {
             System.gc();
             System.gc();
             MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
-            long anonymous = status("RssAnon:");
-            long shared = status("RssShmem:");
+            long anonymous = status("self", "RssAnon:");
+            long shared = status("self", "RssShmem:");
             return new Memory(
                     heap.getUsed(),
                     heap.getCommitted(),
-                    status("VmRSS:"),
+                    status("self", "VmRSS:"),
                     anonymous < 0 ? -1 : anonymous + Math.max(0, shared));
         }
 
-        /** Returns the growth of the resident memory since an earlier measurement, or NaN if it is unknown. */
-        public double residentGrowth(Memory earlier) {
-            return anonymous < 0 ? Double.NaN : anonymous - earlier.anonymous;
-        }
-
-        /** Returns the growth of the live heap, plus the growth of the resident memory for off-heap storage. */
+        /**
+         * Returns the growth of the live heap, plus the growth of the resident memory for off-heap storage. Returns NaN
+         * for off-heap storage if the resident memory is unknown.
+         */
         public double growth(Memory earlier, StorageEngine engine) {
             double heap = (double) heapUsed - earlier.heapUsed;
-            return engine == StorageEngine.HEAP ? heap : heap + residentGrowth(earlier);
-        }
-
-        private static long status(String field) {
-            return status("self", field);
+            double residentGrowth = anonymous < 0 ? Double.NaN : anonymous - earlier.anonymous;
+            return engine == StorageEngine.HEAP ? heap : heap + residentGrowth;
         }
 
         private static long status(String process, String field) {
             try {
                 for (String line : Files.readAllLines(Path.of("/proc", process, "status"))) {
                     if (line.startsWith(field)) {
-                        return Long.parseLong(line.substring(field.length())
-                                        .replace("kB", "")
-                                        .strip())
-                                * 1024;
+                        String kibibytes = line.substring(field.length()).replace("kB", "");
+                        return Long.parseLong(kibibytes.strip()) * 1024;
                     }
                 }
             } catch (IOException e) {

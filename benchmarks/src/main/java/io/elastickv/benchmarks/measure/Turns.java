@@ -42,18 +42,13 @@ public record Turns(Duration warmup, Duration window, int rounds) {
             return samples;
         }
 
-        private Samples ratiosTo(Series baseline) {
+        /** Prints the median and the range of the per-round ratios between this workload and {@code baseline}. */
+        public void printRatioTo(Series baseline) {
             Samples ratios = new Samples();
             for (int round = 0; round < rates.size(); round++) {
                 ratios.add(rates.get(round) / baseline.rates.get(round));
             }
-            return ratios;
-        }
-
-        /** Prints the median and the range of the per-round ratios between this workload and {@code baseline}. */
-        public void printRatioTo(Series baseline) {
-            System.out.println("  ratio of [" + name + "] to [" + baseline.name + "]: "
-                    + ratiosTo(baseline).format("%,.2f"));
+            System.out.println("  ratio of [" + name + "] to [" + baseline.name + "]: " + ratios.format("%,.2f"));
         }
 
         private double run(Duration duration) throws InterruptedException {
@@ -86,7 +81,13 @@ public record Turns(Duration warmup, Duration window, int rounds) {
     /** Runs each workload once per round, and prints each workload's operations per second and failures. */
     public void measure(List<Series> workloads) throws InterruptedException {
         warmUp(workloads);
-        double compiling = runRounds(workloads);
+        CompilerClock compiler = new CompilerClock();
+        for (int round = 0; round < rounds; round++) {
+            for (Series workload : workloads) {
+                workload.rates.add(workload.run(window));
+            }
+        }
+        double compiling = compiler.busyShare();
         for (Series workload : workloads) {
             System.out.println(
                     "  " + workload.name + ": " + workload.rates() + " a second, " + workload.failed + " failed");
@@ -110,17 +111,6 @@ public record Turns(Duration warmup, Duration window, int rounds) {
                 return;
             }
         }
-    }
-
-    /** Runs the rounds, and returns the share of the time during which the JIT compiler was busy. */
-    private double runRounds(List<Series> workloads) throws InterruptedException {
-        CompilerClock compiler = new CompilerClock();
-        for (int round = 0; round < rounds; round++) {
-            for (Series workload : workloads) {
-                workload.rates.add(workload.run(window));
-            }
-        }
-        return compiler.busyShare();
     }
 
     /** Returns turns whose warm-up lasts {@code factor} times as long. */

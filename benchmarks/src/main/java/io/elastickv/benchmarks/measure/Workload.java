@@ -4,6 +4,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
+import java.util.stream.IntStream;
 
 /** Derives keys and values from an index, so that a benchmark can verify a value without storing a copy of it. */
 public final class Workload {
@@ -36,11 +37,7 @@ public final class Workload {
 
     /** Returns the keys for the indices from 0 to {@code count - 1}. */
     public static Bytes[] keys(int count) {
-        Bytes[] keys = new Bytes[count];
-        for (int i = 0; i < count; i++) {
-            keys[i] = key(i);
-        }
-        return keys;
+        return IntStream.range(0, count).mapToObj(Workload::key).toArray(Bytes[]::new);
     }
 
     /** Returns the pseudorandom key that operation {@code index} uses. */

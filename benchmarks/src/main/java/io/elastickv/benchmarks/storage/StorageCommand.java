@@ -90,7 +90,7 @@ public final class StorageCommand implements Callable<Integer> {
         }
         MarkdownTable table = new MarkdownTable(spec.commandLine().getOut(), 2, titles);
         for (StorageRow row : chosen) {
-            List<String> cells = new ArrayList<>(List.of(row.title(), row.unit()));
+            List<String> cells = new ArrayList<>(List.of(row.title, row.unit));
             figuresByEngine.forEach(figuresBySize -> cells.addAll(cells(row, figuresBySize)));
             table.row(cells);
         }

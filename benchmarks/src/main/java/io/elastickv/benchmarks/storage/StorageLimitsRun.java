@@ -2,6 +2,7 @@ package io.elastickv.benchmarks.storage;
 
 import static io.elastickv.benchmarks.cluster.SingleNode.TIMEOUT;
 import static io.elastickv.benchmarks.cluster.SingleNode.expect;
+import static io.elastickv.benchmarks.measure.ProcessUsage.secondsSince;
 import static io.elastickv.benchmarks.storage.SampledCosts.RANGE_KEYS;
 import static io.elastickv.benchmarks.storage.SampledCosts.VALUE_BYTES;
 
@@ -180,10 +181,6 @@ public final class StorageLimitsRun {
 
     private int scaled(int amount) {
         return (int) ((long) amount * percent / 100);
-    }
-
-    private static double secondsSince(long startNanos) {
-        return (System.nanoTime() - startNanos) / 1e9;
     }
 
     private void record(double figure, String description, Object... arguments) {

@@ -21,19 +21,11 @@ public enum StorageRow {
     CHECKPOINT_SIZE("Disk, one checkpoint", "bytes per entry"),
     DISK("Disk, whole data directory", "bytes per entry");
 
-    private final String title;
-    private final String unit;
+    final String title;
+    final String unit;
 
     StorageRow(String title, String unit) {
         this.title = title;
         this.unit = unit;
-    }
-
-    String title() {
-        return title;
-    }
-
-    String unit() {
-        return unit;
     }
 }
