@@ -89,9 +89,10 @@ final class DemoCluster implements AutoCloseable {
     private String startAdapter(NodeSettings settings, ElastickvNode node) {
         RedisAdapter.Builder builder = RedisAdapter.builder(node).bind(settings.redisHost(), settings.redisPort());
 
-        InetSocketAddress address;
         try {
-            address = resources.add(options.configure(builder).start()).address();
+            InetSocketAddress address =
+                    resources.add(options.configure(builder).start()).address();
+            return DemoOptions.address(settings.redisHost(), address.getPort());
         } catch (IllegalArgumentException | IllegalStateException e) {
             throw new StartException("node " + settings.name() + ": " + e.getMessage(), e);
         } catch (UncheckedIOException e) {
@@ -102,7 +103,6 @@ final class DemoCluster implements AutoCloseable {
                             + "--redis-host",
                     e);
         }
-        return DemoOptions.address(settings.redisHost(), address.getPort());
     }
 
     private void awaitReady(ElastickvNode node) {

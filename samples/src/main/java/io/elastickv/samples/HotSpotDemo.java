@@ -7,6 +7,7 @@ import io.elastickv.api.ClusterView;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.NodeInfo;
 import io.elastickv.api.ShardInfo;
+import io.elastickv.api.SlotRange;
 import io.elastickv.cli.internal.ClientArguments;
 import io.elastickv.cli.internal.CommandLines;
 import io.elastickv.cli.internal.ExitCode;
@@ -152,9 +153,7 @@ public final class HotSpotDemo implements Callable<Integer> {
      * logged.
      */
     static void logOnlyWarnings() {
-        if (System.getProperty("elastickv.log") == null) {
-            System.setProperty("elastickv.log", "WARN");
-        }
+        System.setProperty("elastickv.log", System.getProperty("elastickv.log", "WARN"));
     }
 
     @Override
@@ -206,24 +205,16 @@ public final class HotSpotDemo implements Callable<Integer> {
         Runtime.getRuntime().addShutdownHook(restore);
         long failed;
         try {
-            failed = storm(
-                    node,
-                    recorder,
-                    "Zipf " + EXPONENT + " in shard " + first.id(),
-                    new Storm(stores, Storm.keysIn(first::owns, KEYS), Storm.zipf(KEYS, EXPONENT), reads / 100.0));
+            Storm zipf = new Storm(stores, Storm.keysIn(first::owns, KEYS), Storm.zipf(KEYS, EXPONENT), reads / 100.0);
+            failed = storm(node, recorder, "Zipf " + EXPONENT + " in shard " + first.id(), zipf);
             if (heatMapFile != null) {
                 Files.writeString(heatMapFile, recorder.report().heatMap("Load per node while one shard is hot"));
             }
-            int slot = slotInTheMiddle(shards.get(shards.size() / 2));
-            failed += storm(
-                    node,
-                    recorder,
-                    Math.round(100 * PART_OF_ONE_SLOT) + " % in slot " + slot,
-                    new Storm(
-                            stores,
-                            oneSlotAndAll(slot),
-                            Storm.partly(PART_OF_ONE_SLOT, KEYS_OF_ONE_SLOT, KEYS_OF_ONE_SLOT + KEYS),
-                            reads / 100.0));
+            SlotRange middle = shards.get(shards.size() / 2).slots().get(0);
+            int slot = (middle.first() + middle.last()) / 2;
+            Storm.Choice choice = Storm.partly(PART_OF_ONE_SLOT, KEYS_OF_ONE_SLOT, KEYS_OF_ONE_SLOT + KEYS);
+            Storm hotSlot = new Storm(stores, oneSlotAndAll(slot), choice, reads / 100.0);
+            failed += storm(node, recorder, Math.round(100 * PART_OF_ONE_SLOT) + " % in slot " + slot, hotSlot);
         } finally {
             try {
                 node.admin().setAutomation(before, TIMEOUT);
@@ -240,10 +231,6 @@ public final class HotSpotDemo implements Callable<Integer> {
         Bytes[] keys = Arrays.copyOf(Storm.keysOfOneSlot(slot, KEYS_OF_ONE_SLOT), KEYS_OF_ONE_SLOT + KEYS);
         System.arraycopy(Storm.keysIn(any -> true, KEYS), 0, keys, KEYS_OF_ONE_SLOT, KEYS);
         return keys;
-    }
-
-    private static int slotInTheMiddle(ShardInfo shard) {
-        return (shard.slots().get(0).first() + shard.slots().get(0).last()) / 2;
     }
 
     private long storm(ElastickvNode node, Recorder recorder, String name, Storm storm) throws InterruptedException {

@@ -32,7 +32,7 @@ final class HotspotReport {
     private final Map<String, Map<Instant, Double>> nodes = new TreeMap<>();
     private final List<Traffic> traffic = new ArrayList<>();
     private final List<Mark> marks = new CopyOnWriteArrayList<>();
-    private final List<OperationInfo> operations = new ArrayList<>();
+    private List<OperationInfo> operations = List.of();
     private final List<List<String>> lines = new ArrayList<>();
     private final List<String> headings;
 
@@ -82,8 +82,7 @@ final class HotspotReport {
 
     /** Replaces the placement operations that the report shows. */
     void operations(List<OperationInfo> all) {
-        operations.clear();
-        operations.addAll(all);
+        operations = List.copyOf(all);
     }
 
     /** Returns the report as an HTML page. */

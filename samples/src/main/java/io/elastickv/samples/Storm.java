@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.BiFunction;
 import java.util.function.IntPredicate;
+import java.util.stream.LongStream;
 
 /**
  * Generates load on a set of keys and records throughput and latency. In closed-loop mode, a fixed number of operations
@@ -67,29 +68,21 @@ final class Storm {
 
     /** Returns {@code count} keys whose slots match the predicate. */
     static Bytes[] keysIn(IntPredicate slots, int count) {
-        List<Bytes> found = new ArrayList<>(count);
-        for (long i = 0; found.size() < count; i++) {
-            Bytes key = Bytes.utf8("storm-" + i);
-            if (slots.test(KeySlot.of(key))) {
-                found.add(key);
-            }
-        }
-        return found.toArray(new Bytes[0]);
+        return LongStream.iterate(0, i -> i + 1)
+                .mapToObj(i -> Bytes.utf8("storm-" + i))
+                .filter(key -> slots.test(KeySlot.of(key)))
+                .limit(count)
+                .toArray(Bytes[]::new);
     }
 
     /** Returns {@code count} keys that share a hash tag and therefore all belong to the given slot. */
     static Bytes[] keysOfOneSlot(int slot, int count) {
-        String tag = "";
-        for (long i = 0; tag.isEmpty(); i++) {
-            if (KeySlot.of(Bytes.utf8("{t" + i + "}")) == slot) {
-                tag = "{t" + i + "}";
-            }
-        }
-        Bytes[] keys = new Bytes[count];
-        for (int i = 0; i < count; i++) {
-            keys[i] = Bytes.utf8(tag + i);
-        }
-        return keys;
+        String tag = LongStream.iterate(0, i -> i + 1)
+                .mapToObj(i -> "{t" + i + "}")
+                .filter(candidate -> KeySlot.of(Bytes.utf8(candidate)) == slot)
+                .findFirst()
+                .orElseThrow();
+        return LongStream.range(0, count).mapToObj(i -> Bytes.utf8(tag + i)).toArray(Bytes[]::new);
     }
 
     /** Returns a choice that picks all keys with equal probability. */
@@ -123,11 +116,7 @@ final class Storm {
     /** Keeps {@code count} operations in flight from now on. A count of 0 stops the load. */
     void outstanding(int count) {
         wanted.set(count);
-        while (true) {
-            int present = running.get();
-            if (present >= wanted.get()) {
-                return;
-            }
+        for (int present = running.get(); present < wanted.get(); present = running.get()) {
             if (running.compareAndSet(present, present + 1)) {
                 next(new SplittableRandom(started.incrementAndGet()));
             }
@@ -145,14 +134,11 @@ final class Storm {
 
     private void next(SplittableRandom random) {
         int present = running.get();
-        if (present > wanted.get()) {
-            if (running.compareAndSet(present, present - 1)) {
-                return;
-            }
+        if (present <= wanted.get()) {
+            operate(random, () -> next(random));
+        } else if (!running.compareAndSet(present, present - 1)) {
             next(random);
-            return;
         }
-        operate(random, () -> next(random));
     }
 
     /**
