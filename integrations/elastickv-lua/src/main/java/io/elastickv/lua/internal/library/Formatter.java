@@ -21,17 +21,13 @@ final class Formatter {
     private int width;
     private int precision;
 
-    private Formatter(Arguments in) {
+    Formatter(Arguments in) {
         this.in = in;
         this.format = in.text(1);
         this.out = new TextBuffer(in.meter());
     }
 
-    static Object format(Arguments in) {
-        return new Formatter(in).run();
-    }
-
-    private String run() {
+    String format() {
         while (at < format.length()) {
             char c = format.charAt(at++);
             if (c != '%') {

@@ -23,7 +23,7 @@ final class StringLibrary {
             .function("reverse", StringLibrary::reverse)
             .function("lower", in -> changeCase(in, 'A', 'a'))
             .function("upper", in -> changeCase(in, 'a', 'A'))
-            .function("format", Formatter::format)
+            .function("format", in -> new Formatter(in).format())
             .function("find", in -> search(in, true))
             .function("match", in -> search(in, false))
             .function("gmatch", StringLibrary::iterate)
