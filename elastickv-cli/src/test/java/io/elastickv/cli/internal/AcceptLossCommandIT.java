@@ -54,7 +54,6 @@ class AcceptLossCommandIT {
 
     /** This test waits for a whole roll call. */
     @Test
-    @Tag("extended")
     void aNewInstanceContinuesFromTheBackupAfterTheOnlyInstanceHasCrashed() {
         try (DisposableCluster cluster = new DisposableCluster(directory, builder -> builder.shards(1))) {
             cluster.startReady(1).get(0).store().withTimeout(PATIENCE).put(KEY, KEY);
