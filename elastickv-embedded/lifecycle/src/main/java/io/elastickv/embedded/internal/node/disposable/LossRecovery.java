@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,14 +36,16 @@ final class LossRecovery {
     /** Takes the next step on a member that lacks a majority of some group. */
     void step(ClusterRecord seen, NodeView view) throws IOException {
         // The survivor whose name sorts first acts for all survivors.
-        if (!view.members(true).stream().findFirst().orElse("").equals(context.name())) {
+        boolean first = view.members(true).stream().findFirst().orElse("").equals(context.name());
+        // Another survivor decides too if it knows of departed members, which the first may never have seen listed.
+        if (!first && rollCall.departed(seen, view).isEmpty()) {
             return;
         }
         try {
             Set<String> decided = decided(seen, view);
             if (mayDecide(seen, view)) {
                 decide(seen, view, decided);
-            } else if (isDecided(seen, view)) {
+            } else if (first && isDecided(seen, view)) {
                 context.node().goOnWithout(decided);
             }
         } catch (ElastickvException e) {
@@ -125,9 +126,10 @@ final class LossRecovery {
         // A member that was never listed in the record has no fence, so only an operator can declare that member lost.
         Set<String> lost = view.members(false);
         if (!seen.accepted) {
-            Set<String> silent =
-                    rollCall.silent(seen).stream().map(Instance::name).collect(Collectors.toSet());
-            lost.removeIf(name -> !silent.contains(name) && !decided.contains(name));
+            Set<String> fenced = rollCall.departed(seen, view);
+            fenced.addAll(decided);
+            rollCall.silent(seen).forEach(one -> fenced.add(one.name()));
+            lost.retainAll(fenced);
         }
         List<LostMajority> groups = context.node().lostMajorities(lost);
         if (groups.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node.disposable;
 
+import io.elastickv.embedded.internal.node.directory.Identities;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
 import java.util.HashSet;
@@ -44,6 +45,9 @@ final class RollCall {
     /** The nodes that this node has reached at some time during the roll call. */
     private final Set<String> reached = new HashSet<>();
 
+    /** The directories of the members that this node has seen in the record at some time. */
+    private final Set<String> listed = new HashSet<>();
+
     private long number;
     private long polledNanos;
 
@@ -70,6 +74,8 @@ final class RollCall {
         }
         watchedNanos = Math.max(watchedNanos, TimeUnit.SECONDS.toNanos(seen.watchedSeconds));
         reached.addAll(view.connected());
+        listed.addAll(seen.instances.keySet());
+        listed.retainAll(view.members().values());
         boolean young = now - startNanos < YOUNG_NANOS;
         long patienceNanos = young && view.connected().isEmpty() ? SHORT_PATIENCE_NANOS : PATIENCE_NANOS;
         boolean calls = trouble.lasting(Set.of(inTrouble), patienceNanos, now).contains(true);
@@ -115,6 +121,22 @@ final class RollCall {
     /** Returns the instances that are gone. The result is empty until the roll call has ended. */
     List<Instance> silent(ClusterRecord record) {
         return hasEnded(record) ? unanswered(record, false) : List.of();
+    }
+
+    /**
+     * Returns the absent members that have left the record without leaving this node's outdated list of members. Once
+     * the roll call has ended, they are fenced like the silent instances, because a running instance lists itself
+     * again.
+     */
+    Set<String> departed(ClusterRecord record, NodeView view) {
+        Set<String> departed = view.members(false);
+        departed.removeAll(reached);
+        view.members().forEach((name, id) -> {
+            if (record.instances.containsKey(id) || !(listed.contains(id) || Identities.isAbandoned(id))) {
+                departed.remove(name);
+            }
+        });
+        return departed;
     }
 
     /** Returns the instances without an answer that this node has reached, or those that it has not reached. */

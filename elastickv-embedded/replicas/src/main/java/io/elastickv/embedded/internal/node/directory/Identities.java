@@ -110,7 +110,7 @@ public final class Identities {
             if (one.node().equals(node) && one.since() > member.since()) {
                 if (matches.test(one.nodeId())) {
                     count = 0;
-                } else if (!one.nodeId().endsWith(NONE)) {
+                } else if (!isAbandoned(one.nodeId())) {
                     count++;
                 }
             }
@@ -118,9 +118,14 @@ public final class Identities {
         return count;
     }
 
+    /** Returns whether a directory ID is a placeholder from {@link #abandon}. */
+    public static boolean isAbandoned(@Nullable String id) {
+        return id != null && id.endsWith(NONE);
+    }
+
     /** Returns the message that explains why the replaced directory {@code id} cannot rejoin the cluster. */
     public static String replaced(ClusterLayout layout, String node, String id) {
-        if (String.valueOf(layout.nodeIdOf(node)).endsWith(NONE)) {
+        if (isAbandoned(layout.nodeIdOf(node))) {
             return "data directory " + id + " of node " + node
                     + " was abandoned when the cluster was told to continue without it, so its data may"
                     + " have diverged from the cluster's data. Keep a copy if the directory may contain"
@@ -138,7 +143,7 @@ public final class Identities {
     public synchronized void abandon(Collection<String> nodes) {
         ClusterLayout known = Objects.requireNonNull(layout);
         for (String node : nodes) {
-            if (!String.valueOf(known.nodeIdOf(node)).endsWith(NONE)) {
+            if (!isAbandoned(known.nodeIdOf(node))) {
                 String none = new UUID(
                                         environment.secureRandom().nextLong(),
                                         environment.secureRandom().nextLong())

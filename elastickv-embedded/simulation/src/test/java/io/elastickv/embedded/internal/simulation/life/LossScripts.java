@@ -261,6 +261,41 @@ interface LossScripts {
     }
 
     @Test
+    default void aSurvivorThatHasMissedTheStopOfAMemberNeedsNoOperator() {
+        script(life -> {
+            life.acceptsLoss = true;
+            List<Instance> all = life.startSettled(3);
+            life.isolate(List.of(all.get(2)));
+            life.pass(10 * SECOND);
+            life.stopAndWait(List.of(all.get(1)));
+
+            life.allowLoss();
+            all.get(0).end();
+            life.settle();
+            assertThat(life.database.number("losses")).isEqualTo(1);
+        });
+    }
+
+    @Test
+    default void membersThatAnEarlierLossHasGivenUpNeedNoOperatorInTheNextLoss() {
+        script(life -> {
+            life.settings = builder -> builder.replaceDeadNodesAfter(Duration.ofSeconds(90));
+            Instance survivor = loseAllButOneAndDelayTheRecovery(life, 3).get(0);
+            life.heal();
+            life.eventually(() -> assertThat(life.database.values("lost")).isEmpty());
+            Instance next = life.startSome(1).get(0);
+            life.awaitClosely(() ->
+                    NodeInspection.catalog((EmbeddedNode) survivor.node).nodes().containsKey("m4"));
+            life.threads.sleep(SECOND / 20);
+            assertThat(next.members()).contains("m2", "m3");
+
+            survivor.end();
+            life.settle();
+            assertThat(life.database.number("losses")).isEqualTo(2);
+        });
+    }
+
+    @Test
     default void carriesOutADecisionThatHasOnlyNames() {
         script(life -> {
             loseAllButOneAndDelayTheRecovery(life, 3);
