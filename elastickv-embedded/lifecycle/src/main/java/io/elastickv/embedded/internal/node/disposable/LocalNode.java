@@ -108,6 +108,9 @@ interface LocalNode {
      */
     void listed(boolean latecomer);
 
+    /** Returns the directory IDs of the nodes that have announced that they are {@linkplain #listed latecomers}. */
+    List<String> latecomers();
+
     /** Suspends the attempts to join. */
     void stopJoining();
 

@@ -35,6 +35,7 @@ final class LossRecovery {
 
     /** Takes the next step on a member that lacks a majority of some group. */
     void step(ClusterRecord seen, NodeView view) throws IOException {
+        rollCall.addListed(context.node().latecomers());
         // The survivor whose name sorts first acts for all survivors.
         boolean first = view.members(true).stream().findFirst().orElse("").equals(context.name());
         // Another survivor decides too if it knows of departed members, which the first may never have seen listed.

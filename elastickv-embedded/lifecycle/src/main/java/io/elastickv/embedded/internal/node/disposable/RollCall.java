@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.node.disposable;
 import io.elastickv.embedded.internal.node.directory.Identities;
 import io.elastickv.embedded.internal.node.disposable.ClusterRecord.Instance;
 import io.elastickv.embedded.internal.node.disposable.LocalNode.NodeView;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +46,7 @@ final class RollCall {
     /** The nodes that this node has reached at some time during the roll call. */
     private final Set<String> reached = new HashSet<>();
 
-    /** The directories of the members that this node has seen in the record at some time. */
+    /** The directory IDs of the members that are known to have been in the record at some time. */
     private final Set<String> listed = new HashSet<>();
 
     private long number;
@@ -108,6 +109,11 @@ final class RollCall {
             });
         }
         return Optional.empty();
+    }
+
+    /** Notes that the record has listed these directories, although this node may not have seen them there. */
+    void addListed(Collection<String> ids) {
+        listed.addAll(ids);
     }
 
     /** Returns whether the record's roll call has lasted long enough. */

@@ -338,6 +338,11 @@ final class RunningNode implements LocalNode {
     }
 
     @Override
+    public List<String> latecomers() {
+        return peers.latecomerDirectories();
+    }
+
+    @Override
     public boolean isDisposable(String member) {
         return peers.disposableGraceMillis(member, config.disposableGraceMillis()) > 0;
     }

@@ -146,6 +146,14 @@ public final class Peers {
                 : status != null && status.attributes().containsKey(LATECOMER);
     }
 
+    /** Returns the directory IDs of the other nodes whose last status has the attribute {@link #LATECOMER}. */
+    public List<String> latecomerDirectories() {
+        return statuses.values().stream()
+                .filter(status -> status.attributes().containsKey(LATECOMER))
+                .map(NodeStatus::nodeId)
+                .toList();
+    }
+
     /** Records that the local node has the attribute {@link #LATECOMER}. */
     public void markAsLatecomer() {
         latecomer = true;

@@ -277,6 +277,28 @@ interface LossScripts {
     }
 
     @Test
+    default void aSurvivorNeedsNoOperatorForAMemberThatCameAndLeftBetweenTwoPolls() {
+        script(life -> {
+            life.acceptsLoss = true;
+            List<Instance> all = life.startSettled(3);
+            Instance survivor = all.get(2);
+            survivor.databaseFault = SimulatedDatabase.Fault.DOWN;
+            List<Instance> visitor = life.startSome(1);
+            life.pass(3 * SECOND);
+            assertThat(survivor.members()).contains("m4");
+            survivor.setPaused(true);
+            life.isolate(List.of(survivor));
+            life.pass(10 * SECOND);
+            life.stopAndWait(visitor);
+
+            life.allowLoss();
+            all.subList(0, 2).forEach(Instance::end);
+            life.settle();
+            assertThat(life.database.number("losses")).isEqualTo(1);
+        });
+    }
+
+    @Test
     default void membersThatAnEarlierLossHasGivenUpNeedNoOperatorInTheNextLoss() {
         script(life -> {
             life.settings = builder -> builder.replaceDeadNodesAfter(Duration.ofSeconds(90));
