@@ -269,7 +269,7 @@ public final class Membership implements Greeting.Members {
      */
     public @Nullable ClusterLayout roster(ClusterLayout.Roster roster) {
         threads.assertOnControlThread();
-return identities.roster(roster);
+        return identities.roster(roster);
     }
 
     /** Updates the local replica of a shard after the shard's configuration has changed. */

@@ -58,7 +58,7 @@ final class ChunkTransfers {
 
     /** Starts a transfer, and passes its outcome to {@code answer}. Must be called on the source shard's event loop. */
     void start(ShardHost host, GiveSlots give, TargetShard target, Consumer<Answer> answer) {
-host.loop().assertInLoop();
+        host.loop().assertInLoop();
         int shard = host.groupId();
         refusals.remove(shard);
         AtomicReference<ChunkTransfer> self = new AtomicReference<>();

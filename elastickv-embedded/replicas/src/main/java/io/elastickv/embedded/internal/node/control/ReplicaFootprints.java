@@ -46,7 +46,7 @@ final class ReplicaFootprints {
      * replica's event loop.
      */
     static DataSize ofSlots(ShardHost host, int first, int last) {
-host.loop().assertInLoop();
+        host.loop().assertInLoop();
         ShardStore store = host.stateMachine().store();
         DataSize whole = current(host);
         long entries = store.countKeys(first, last);

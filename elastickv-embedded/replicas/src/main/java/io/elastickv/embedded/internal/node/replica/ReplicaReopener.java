@@ -123,7 +123,7 @@ final class ReplicaReopener {
      * @param stop stops the remaining activity of the group
      */
     void open(ShardHost failed, Runnable stop, Opening opening) {
-failed.loop().assertInLoop();
+        failed.loop().assertInLoop();
         try {
             stop.run();
             openBehindTheLog(failed, opening);
