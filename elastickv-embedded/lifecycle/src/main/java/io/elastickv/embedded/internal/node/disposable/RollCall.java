@@ -76,7 +76,7 @@ final class RollCall {
         watchedNanos = Math.max(watchedNanos, TimeUnit.SECONDS.toNanos(seen.watchedSeconds));
         reached.addAll(view.connected());
         listed.addAll(seen.instances.keySet());
-        listed.retainAll(view.members().values());
+        listed.removeIf(id -> !seen.instances.containsKey(id) && !view.members().containsValue(id));
         boolean young = now - startNanos < YOUNG_NANOS;
         long patienceNanos = young && view.connected().isEmpty() ? SHORT_PATIENCE_NANOS : PATIENCE_NANOS;
         boolean calls = trouble.lasting(Set.of(inTrouble), patienceNanos, now).contains(true);
