@@ -76,8 +76,10 @@ final class BuildsCommand implements Callable<Integer> {
                 Path data = directory.resolve("build-" + processes.size());
                 processes.add(
                         new ContenderProcess(PeersMain.Store.ELASTICKV, ReleaseOption.classPathWith(build), data));
+                // Cold JVMs that load their keys at the same time can exceed the request timeout.
+                warmUp(processes.get(processes.size() - 1));
             }
-            for (int pass = 0; pass < WARMUP_PASSES; pass++) {
+            for (int pass = 1; pass < WARMUP_PASSES; pass++) {
                 processes.forEach(BuildsCommand::warmUp);
             }
             OPERATIONS.forEach(operation -> IN_FLIGHT.forEach(inFlight -> compare(processes, operation, inFlight)));
