@@ -31,9 +31,9 @@ class CorePlantedBugsTest {
      * not show, the test searches all seeds.
      */
     private static final Map<Broken, Integer> SHOWN_BY = Map.ofEntries(
-            Map.entry(Broken.OLD_TERMS_COMMITTED_BY_COUNTING, 326),
-            Map.entry(Broken.FOLLOWERS_CONFIRM_WITHOUT_A_MAJORITY, 3844),
-            Map.entry(Broken.ROUNDS_CONFIRMED_BY_EARLIER_ACKS, 803),
+            Map.entry(Broken.OLD_TERMS_COMMITTED_BY_COUNTING, 136),
+            Map.entry(Broken.FOLLOWERS_CONFIRM_WITHOUT_A_MAJORITY, 293),
+            Map.entry(Broken.ROUNDS_CONFIRMED_BY_EARLIER_ACKS, 178),
             Map.entry(Broken.VOTES_SENT_BEFORE_THEY_ARE_DURABLE, 517),
             Map.entry(Broken.SUFFIX_KEPT_AFTER_A_SNAPSHOT_THAT_DOES_NOT_MATCH, 109),
             Map.entry(Broken.COMMITTED_TAKEN_FOR_AGREED, 108),
@@ -43,11 +43,11 @@ class CorePlantedBugsTest {
             Map.entry(Broken.VOTES_FORGOTTEN_IN_A_CRASH, 50),
             Map.entry(Broken.OLD_SNAPSHOTS_ROLL_BACK, 61),
             Map.entry(Broken.CONFIGURATIONS_IN_EFFECT_WHEN_COMMITTED, 43),
-            Map.entry(Broken.CHANGES_BEFORE_AN_ENTRY_OF_THE_OWN_TERM, 231),
+            Map.entry(Broken.CHANGES_BEFORE_AN_ENTRY_OF_THE_OWN_TERM, 281),
             Map.entry(Broken.WIPED_NODES_COME_BACK_UNDER_THEIR_NAME, 40),
             Map.entry(Broken.PARTNERS_OUTLIVED_DURING_THEIR_LEASE, 179),
             Map.entry(Broken.EARLIER_GRANTS_NOT_AWAITED, 65),
-            Map.entry(Broken.GRANTS_FORGOTTEN_BY_A_REOPENED_REPLICA, 84),
+            Map.entry(Broken.GRANTS_FORGOTTEN_BY_A_REOPENED_REPLICA, 101),
             Map.entry(Broken.WALL_CLOCK_IGNORED, 118),
             Map.entry(Broken.CLOCKS_THAT_RUN_TOO_DIFFERENTLY, 45));
 
@@ -71,7 +71,7 @@ class CorePlantedBugsTest {
          * confirmation of its leadership. This shortcut is correct only if the leader and that follower together form a
          * majority.
          */
-        FOLLOWERS_CONFIRM_WITHOUT_A_MAJORITY(new SimMutation(SimCluster.Profile.MEMBERSHIP, new SafetyRules() {
+        FOLLOWERS_CONFIRM_WITHOUT_A_MAJORITY(new SimMutation(SimCluster.Profile.LATE_DUPLICATES, new SafetyRules() {
             @Override
             boolean confirmsItsOwnReads(boolean bothVote, int quorum) {
                 return true;

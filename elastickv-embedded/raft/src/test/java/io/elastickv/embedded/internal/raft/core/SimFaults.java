@@ -82,7 +82,7 @@ final class SimFaults {
             c.nodes.stream()
                     .filter(n -> n.up() && n.core().role() == Role.LEADER)
                     .findAny()
-                    .ifPresent(n -> isolate(n.place, true));
+                    .ifPresent(this::leaveInMinority);
             c.after(random.nextLong(120 * MILLI), c::reconnect);
             return;
         }
@@ -308,6 +308,17 @@ final class SimFaults {
                 node.core().peerReachable(c.nodes.get(alone).name, false);
                 node.drainSometimes();
             }
+        }
+    }
+
+    /** Cuts the leader off from the majority. In a large group, one follower can remain with the leader. */
+    private void leaveInMinority(SimNode leader) {
+        isolate(leader.place, true);
+        if (c.nodes.size() >= 5) {
+            int follower = any().place;
+            isolate(follower, false);
+            c.cut[leader.place][follower] = false;
+            c.cut[follower][leader.place] = false;
         }
     }
 
