@@ -62,10 +62,7 @@ final class HolderFailureMain {
         return "done";
     }
 
-    /**
-     * Starts a writer for each shard, and returns their number. If only the surviving nodes' shards were written, the
-     * planner would move more and more leaderships to the holder.
-     */
+    /** Starts a writer for each shard, and returns their number. */
     private int startWriters(String holder) throws InterruptedException {
         ElastickvNode first = nodes.get(0);
         List<Bytes> keys = LeaseReader.keyOfEachShard(first, "written-");

@@ -53,6 +53,12 @@ final class ElectionState {
         return leader;
     }
 
+    /** Returns the leader, or else the candidate that has this member's vote, or null. */
+    @Nullable
+    String expectedLeader() {
+        return leader != null ? leader : votedFor;
+    }
+
     boolean isLeader() {
         return role == Role.LEADER;
     }
@@ -112,10 +118,10 @@ final class ElectionState {
         }
     }
 
-    /** Sets the election timer to expire after {@code restNanos} plus a random delay of less than {@code nanos}. */
-    void expireAfter(long restNanos, long nowNanos, long nanos) {
+    /** Sets the election timer to expire after {@code nanos}. */
+    void expireAfter(long nowNanos, long nanos) {
         timerStartNanos = nowNanos;
-        timeoutNanos = restNanos + random.nextLong(Math.max(1, nanos));
+        timeoutNanos = nanos;
     }
 
     boolean timerExpired(long nowNanos) {

@@ -38,6 +38,9 @@ final class Elections {
     private final LogLossRecovery lostMemory;
     /** The number of election timeouts that have expired since this member last knew a leader. */
     private int quietTimeouts;
+
+    /** The last term that this member has led, or -1. */
+    private long ledTerm = -1;
     /** The voter that has lost the verdict, if the current candidacy is based on a verdict instead of on votes. */
     private @Nullable String outlivedPartner;
 
@@ -54,6 +57,9 @@ final class Elections {
         Role before = s.election.role();
         boolean newTerm = term > s.election.term();
         boolean otherLeader = !Objects.equals(newLeader, s.election.leader());
+        if (before == Role.LEADER) {
+            ledTerm = s.election.term();
+        }
         if (newTerm) {
             s.election.enterTerm(term);
             s.out.setPersist(s.election.hardState());
@@ -368,6 +374,22 @@ final class Elections {
             s.election.restartTimer(s.nowNanos);
         }
         s.out.sendAfterDurable(from, new VoteResponse(s.election.term(), granted, granted ? forgottenUpToTerm() : 0));
+        if (free && !granted && m.leadershipTransfer() && m.term() == ledTerm + 1) {
+            reclaimLeadership(m);
+        }
+    }
+
+    /**
+     * Campaigns without waiting for the election timeout, because the target of an abandoned transfer has deposed this
+     * member with an outdated log.
+     */
+    private void reclaimLeadership(VoteRequest late) {
+        if (late.lastIndex() < leader.storedIndex()) {
+            campaign();
+        } else {
+            // The other voters may lack the newer entries too, and elect the target.
+            s.election.expireAfter(s.nowNanos, s.config.heartbeatIntervalNanos());
+        }
     }
 
     void onVoteResponse(String from, VoteResponse m) {

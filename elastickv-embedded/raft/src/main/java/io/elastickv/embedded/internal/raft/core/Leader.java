@@ -41,6 +41,9 @@ final class Leader {
      */
     private static final int REPLAY_MARGIN = 4;
 
+    /** A transfer is abandoned when its target has not responded for this number of heartbeat intervals. */
+    private static final int SILENT_HEARTBEATS = 2;
+
     private final CoreState s;
     private final AppendSender sender;
     private final CommitNotices notices;
@@ -54,7 +57,7 @@ final class Leader {
     private @Nullable String transferTarget;
     private boolean transferAsked;
     private long transferAskedNanos;
-    private long transferDeadlineNanos;
+    private long transferBeganNanos;
 
     /** The voter whose next response starts a transfer, unless {@link #offerDeadlineNanos} has passed. */
     private @Nullable String offerTarget;
@@ -146,7 +149,7 @@ final class Leader {
         if (!s.replication.quorumActive(s.nowNanos)) {
             return false;
         }
-        if (transferTarget != null && s.nowNanos - transferDeadlineNanos >= 0) {
+        if (transferEndsInNanos() <= 0) {
             transferTarget = null;
             if (isNoVoter()) {
                 return false; // The transfer target did not respond, so let the voters elect a leader.
@@ -178,7 +181,7 @@ final class Leader {
 
     long dueInNanos() {
         long due = Math.min(sender.dueInNanos(), s.config.heartbeatIntervalNanos());
-        return transferTarget == null ? due : Math.min(due, transferDeadlineNanos - s.nowNanos);
+        return Math.min(due, transferEndsInNanos());
     }
 
     // ------------------------------------------------------------------------------------------------ proposals
@@ -433,8 +436,23 @@ final class Leader {
         }
         transferTarget = target;
         transferAsked = false;
-        transferDeadlineNanos = s.nowNanos + s.config.electionTimeoutNanos();
+        transferBeganNanos = s.nowNanos;
         s.workPending = true;
+    }
+
+    /** Returns the time until the transfer is abandoned. A transfer blocks writes, so a failed target ends it early. */
+    private long transferEndsInNanos() {
+        if (transferTarget == null) {
+            return Long.MAX_VALUE;
+        }
+        long elapsedNanos = s.nowNanos - transferBeganNanos;
+        long leftNanos = s.config.electionTimeoutNanos() - elapsedNanos;
+        int target = s.members.ordinal(transferTarget);
+        if (target < 0 || isNoVoter()) {
+            return leftNanos;
+        }
+        long silentNanos = Math.min(elapsedNanos, s.nowNanos - s.replication.peer(target).lastContactNanos);
+        return Math.min(leftNanos, SILENT_HEARTBEATS * s.config.heartbeatIntervalNanos() - silentNanos);
     }
 
     void buildMessages() {

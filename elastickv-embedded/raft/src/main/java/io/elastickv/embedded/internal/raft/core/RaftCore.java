@@ -553,8 +553,8 @@ public final class RaftCore {
      * is the leader and {@code to} is a different member.
      *
      * <p>During a transfer, the leader stops accepting proposals, brings the target up to date, and instructs the
-     * target to campaign. If the transfer has not succeeded after one election timeout, the leader accepts proposals
-     * again.
+     * target to campaign. The leader accepts proposals again after one election timeout, or when the target has been
+     * silent for two heartbeat intervals.
      *
      * @throws IllegalArgumentException if {@code to} is not a voter
      */
@@ -686,7 +686,8 @@ public final class RaftCore {
      * unreachable, the core behaves as follows:
      *
      * <ul>
-     *   <li>If the peer is this member's leader, this member campaigns without waiting for the election timeout.
+     *   <li>If the peer is this member's leader or the candidate that it has just voted for, this member campaigns
+     *       without waiting for the election timeout.
      *   <li>If this member is the leader, it sends no entries to the peer and does not count the peer as active.
      * </ul>
      */
@@ -707,7 +708,7 @@ public final class RaftCore {
                 progress.probeAgain();
             }
             s.workPending = true;
-        } else if (!reachable && peer.equals(s.election.leader())) {
+        } else if (!reachable && peer.equals(s.election.expectedLeader())) {
             // The delay is random so that the remaining members do not all campaign at the same time.
             s.election.shortenTimer(s.nowNanos, s.config.heartbeatIntervalNanos());
         }

@@ -283,51 +283,6 @@ class RaftCoreTest {
     }
 
     @Test
-    void anOfferToASilentMemberBlocksNoProposalAndExpires() {
-        ScriptedCluster c = new ScriptedCluster(3);
-        c.elect("n1");
-        c.core("n1").offerLeadership("n3");
-        List<ScriptedCluster.Mail> delayed = new ArrayList<>();
-        for (int i = 0; i < 100; i++) {
-            assertThat(c.propose("n1", "a")).isInstanceOf(Proposal.Accepted.class);
-            c.pass(10);
-            c.deliver("n1", "n3");
-            delayed.addAll(c.take("n3", "n1"));
-            c.deliver("n1", "n2");
-            c.deliver("n2", "n1");
-        }
-        delayed.forEach(c::deliver);
-        c.settle();
-        assertThat(c.propose("n1", "a")).isInstanceOf(Proposal.Accepted.class);
-    }
-
-    @Test
-    void anOfferWaitsForNoHeartbeat() {
-        ScriptedCluster c = new ScriptedCluster(3);
-        c.elect("n1");
-        c.core("n1").offerLeadership("n3");
-        c.drain("n1");
-        c.settle();
-        assertThat(c.core("n3").role()).isEqualTo(Role.LEADER);
-    }
-
-    @Test
-    void anUnsuccessfulTransferIsAbandoned() {
-        ScriptedCluster c = new ScriptedCluster(3);
-        c.elect("n1");
-        c.crash("n3");
-        c.core("n1").transferLeadership("n3");
-        for (int i = 0; i < 99; i++) {
-            c.pass(10);
-            c.settle();
-        }
-        assertThat(c.propose("n1", "a")).isEqualTo(new Proposal.TransferInProgress("n3"));
-        c.pass(20);
-        c.settle();
-        assertThat(c.propose("n1", "a")).isInstanceOf(Proposal.Accepted.class);
-    }
-
-    @Test
     void aBusyGroupSendsOneAppendAndOneAckPerBatchAndFollower() {
         ScriptedCluster c = new ScriptedCluster(3);
         c.elect("n1");

@@ -17,6 +17,7 @@ import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.node.EmbeddedNode;
 import io.elastickv.embedded.internal.node.NodeInspection;
 import io.elastickv.embedded.internal.raft.HeldLeases;
+import io.elastickv.embedded.internal.raft.core.model.RaftMessage;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -97,6 +98,48 @@ interface LeaseScripts {
                 assertNoDelay(leader, () -> true);
             });
         }
+    }
+
+    @Test
+    default void aHolderThatPausesWhileItIsAskedToLeadDelaysWritesOnce() {
+        onVolumes(Founding.SEEDS, life -> {
+            Instance holder = failDuringTransfer(life, RaftMessage.TimeoutNow.class, target -> target.setPaused(true));
+            Instance writer = otherThan(holder);
+            assertThat(putNanos(writer)).isLessThan(500 * MILLI);
+            // The holder now finds the request to campaign, but lacks the last entry.
+            holder.setPaused(false);
+            assertNoDelay(writer, () -> true);
+        });
+    }
+
+    @Test
+    default void aHolderThatIsKilledDuringItsElectionDelaysWritesByLessThanHalfASecond() {
+        for (var step : List.of(RaftMessage.TimeoutNow.class, RaftMessage.VoteResponse.class)) {
+            onVolumes(Founding.SEEDS, life -> {
+                Instance holder = failDuringTransfer(life, step, Instance::end);
+                assertThat(putNanos(otherThan(holder))).isLessThan(500 * MILLI);
+            });
+        }
+    }
+
+    /**
+     * Starts to transfer the leadership to a holder, and returns the holder once it has failed at the given message.
+     */
+    private static Instance failDuringTransfer(Life life, Class<? extends RaftMessage> step, Consumer<Instance> fault) {
+        life.shards = 1;
+        start(life, true);
+        acquireLeases(life, List.of(KEY));
+        Instance holder = follower(life);
+        Instance leader = leader(life);
+        CompletableFuture<Void> reached = new CompletableFuture<>();
+        life.messages.beforeNext(step, () -> {
+            fault.accept(holder);
+            reached.complete(null);
+        });
+        var unused = CompletableFuture.runAsync(
+                () -> leader.node.admin().transferLeadership(0, holder.hostName(), PATIENCE), leader::soon);
+        leader.tell(node -> leader.join(reached));
+        return holder;
     }
 
     @Test
@@ -234,9 +277,13 @@ interface LeaseScripts {
     }
 
     private static Instance follower(Life life) {
-        Instance leader = leader(life);
-        return life.pick(
-                life.instances.stream().filter(instance -> instance != leader).toList());
+        return otherThan(leader(life));
+    }
+
+    private static Instance otherThan(Instance excluded) {
+        return excluded.life.pick(excluded.life.instances.stream()
+                .filter(instance -> instance != excluded)
+                .toList());
     }
 
     private static void acquireLeases(Life life, List<Bytes> keys) {

@@ -3,8 +3,10 @@ package io.elastickv.embedded.internal.simulation.life;
 import io.elastickv.embedded.internal.placement.catalog.Catalog;
 import io.elastickv.embedded.internal.raft.contract.GroupTransport;
 import io.elastickv.embedded.internal.raft.core.model.RaftMessage;
+import java.util.HashMap;
+import java.util.Map;
 
-/** Counts the messages of a life, and can delay the acknowledgements of one shard. */
+/** Counts the messages of a life, and lets a script react to those of one shard. */
 final class Messages {
     /** The renewals of node leases, and the messages about grants. */
     long aboutLeases;
@@ -18,11 +20,21 @@ final class Messages {
     /** Delays the acknowledgements in shard 0, so that its leader commits long after a follower. */
     long acknowledgementDelayNanos;
 
+    private final Map<Class<? extends RaftMessage>, Runnable> actions = new HashMap<>();
+
+    /** Runs the action when shard 0 next sends a message of the type. */
+    void beforeNext(Class<? extends RaftMessage> type, Runnable action) {
+        actions.put(type, action);
+    }
+
     GroupTransport observe(Instance sender, GroupTransport real) {
         return new GroupTransport() {
             @Override
             public void send(String peer, int group, RaftMessage message) {
                 count(group, message);
+                if (group == 0 && actions.containsKey(message.getClass())) {
+                    actions.remove(message.getClass()).run();
+                }
                 if (acknowledgementDelayNanos > 0 && group == 0 && message instanceof RaftMessage.AppendResponse) {
                     sender.after(acknowledgementDelayNanos, () -> real.send(peer, group, message));
                 } else {
