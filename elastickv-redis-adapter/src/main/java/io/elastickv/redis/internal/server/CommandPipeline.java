@@ -10,7 +10,6 @@ import io.elastickv.redis.internal.command.CommandTable;
 import io.elastickv.redis.internal.command.Exec;
 import io.elastickv.redis.internal.command.Handler;
 import io.elastickv.redis.internal.command.Lookups;
-import io.elastickv.redis.internal.command.Permissions;
 import io.elastickv.redis.internal.command.RequestSizes;
 import io.elastickv.redis.internal.command.Statistics;
 import io.elastickv.redis.internal.command.Subscriber;
@@ -253,11 +252,7 @@ final class CommandPipeline {
             spec = table.resolve(arguments);
             call.spec = spec;
             client.lastCommand(spec, nowNanos);
-            Permissions.check(client, spec, arguments);
-            if (!client.subscriber().allows(spec.fullName())) {
-                throw new CommandException("ERR Can't execute '" + spec.fullName() + "': only (P|S)SUBSCRIBE /"
-                        + " (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
-            }
+            CommandAdmission.check(client, spec, arguments);
             Bytes[] keys = spec.keysOf(call);
             RequestSizes.checkKeys(keys.length);
             kept.check(kept.of(spec, call));

@@ -5,7 +5,6 @@ import io.elastickv.redis.internal.command.ClientState;
 import io.elastickv.redis.internal.command.CommandRunner;
 import io.elastickv.redis.internal.command.CommandSpec;
 import io.elastickv.redis.internal.command.EvictableKeys;
-import io.elastickv.redis.internal.command.Permissions;
 import io.elastickv.redis.internal.command.Statistics;
 import io.elastickv.redis.internal.command.syntax.Ascii;
 import io.elastickv.redis.internal.command.syntax.Databases;
@@ -47,8 +46,7 @@ final class LeasedGets {
         if (arguments.length != 2
                 || !Ascii.equal(arguments[0], "get")
                 || !client.wantsReply()
-                || client.multi().takes(spec)
-                || client.subscriber().isRestricted()) {
+                || client.multi().takes(spec)) {
             return null;
         }
         if (answered == 0) {
@@ -67,7 +65,7 @@ final class LeasedGets {
 
     private @Nullable Reply read(byte[][] arguments) {
         try {
-            Permissions.check(client, spec, arguments);
+            CommandAdmission.check(client, spec, arguments);
             Bytes key = Databases.storeKey(client.database(), arguments[1]);
             Reply reply = runner.getUnderLease(key);
             if (reply != null) {
