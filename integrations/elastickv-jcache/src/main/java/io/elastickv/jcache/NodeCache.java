@@ -162,7 +162,7 @@ final class NodeCache<K, V> implements Cache<K, V> {
     @Override
     public boolean putIfAbsent(K key, V value) {
         check(value);
-        return single.run(key, value, Mode.READING, draft -> draft.setIf(!draft.exists(), value));
+        return single.run(key, value, Mode.READING, draft -> draft.claim(value));
     }
 
     @Override

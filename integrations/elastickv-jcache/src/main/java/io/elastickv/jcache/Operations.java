@@ -3,6 +3,7 @@ package io.elastickv.jcache;
 import static java.util.Objects.requireNonNull;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.OverloadedException;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.Versioned;
 import io.elastickv.jcache.Draft.Intent;
@@ -51,8 +52,10 @@ final class Operations<K, V> {
 
     /**
      * The change that one attempt of an operation wants to make. If the change stores no value, {@code value} is empty.
+     *
+     * @param required whether the operation must fail if the value does not fit
      */
-    private record Change(Intent intent, Bytes value) {
+    private record Change(Intent intent, Bytes value, boolean required) {
         @Nullable
         Bytes written() {
             return intent == Intent.SET || intent == Intent.LOAD ? value : null;
@@ -119,7 +122,7 @@ final class Operations<K, V> {
                 Draft<K, V> draft = new Draft<>(key, found, store, backend);
                 R result = operation.apply(draft);
                 Change change = draft.intent() == Intent.SET
-                        ? new Change(Intent.SET, requireNonNull(encoded))
+                        ? new Change(Intent.SET, requireNonNull(encoded), draft.isClaimed())
                         : changeOf(draft);
                 Runnable report = apply(transaction, at, found, change, null, startNanos);
                 return new Outcome<>(result, () -> {
@@ -134,7 +137,7 @@ final class Operations<K, V> {
     void putIf(K key, V value, Predicate<Transaction> condition) {
         long startNanos = System.nanoTime();
         Bytes at = store.encodeKey(key);
-        Change change = new Change(Intent.SET, store.encodeValue(value));
+        Change change = new Change(Intent.SET, store.encodeValue(value), false);
         try (var held = locks.lock(List.of(at))) {
             Runnable report = store.transact(
                     at,
@@ -281,7 +284,7 @@ final class Operations<K, V> {
      */
     void storeLoaded(Bytes key, V value, boolean replace, @Nullable CacheLoad load) {
         long startNanos = System.nanoTime();
-        Change change = new Change(Intent.LOAD, store.encodeValue(value));
+        Change change = new Change(Intent.LOAD, store.encodeValue(value), false);
         try (var held = locks.lock(List.of(key))) {
             Runnable report = store.transact(
                     key,
@@ -297,6 +300,13 @@ final class Operations<K, V> {
 
     private static void reportNothing() {}
 
+    private void reportNoRoom() {
+        throw new CacheException(new OverloadedException(
+                "The cache " + store.map.name()
+                        + " has no room for the value. Try again later, or add memory to the cluster.",
+                java.time.Duration.ofSeconds(1)));
+    }
+
     private static <R> R finish(Outcome<R> outcome) {
         outcome.report.run();
         return outcome.result;
@@ -311,7 +321,8 @@ final class Operations<K, V> {
     private Change changeOf(Draft<K, V> draft) {
         Intent intent = draft.intent();
         boolean storesValue = intent == Intent.SET || intent == Intent.LOAD;
-        return new Change(intent, storesValue ? store.encodeValue(requireNonNull(draft.getValue())) : Bytes.empty());
+        Bytes value = storesValue ? store.encodeValue(requireNonNull(draft.getValue())) : Bytes.empty();
+        return new Change(intent, value, draft.isClaimed());
     }
 
     KeyLocks.Held lock(Collection<? extends K> keys) {
@@ -377,7 +388,7 @@ final class Operations<K, V> {
         }
         if (!store.hasRoom(key)) {
             store.discard(transaction, key);
-            return Operations::reportNothing;
+            return change.required ? this::reportNoRoom : Operations::reportNothing;
         }
         EventType type = found == null ? EventType.CREATED : EventType.UPDATED;
         Bytes stored = store.wrap(type, change.value);

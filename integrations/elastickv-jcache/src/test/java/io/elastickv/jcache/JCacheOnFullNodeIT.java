@@ -1,8 +1,10 @@
 package io.elastickv.jcache;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.Ballast;
 import java.util.Collection;
 import java.util.HashMap;
@@ -13,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.cache.Cache;
+import javax.cache.CacheException;
 import javax.cache.configuration.MutableCacheEntryListenerConfiguration;
 import javax.cache.configuration.MutableConfiguration;
 import javax.cache.event.CacheEntryRemovedListener;
@@ -74,6 +77,12 @@ class JCacheOnFullNodeIT {
                         }))
                         .isEqualTo("v");
                 computed.put(1, "v");
+                // A result of true would tell every caller that it was the first.
+                for (var cache : List.of(computed, through)) {
+                    assertThatThrownBy(() -> cache.putIfAbsent(100, "v"))
+                            .isInstanceOf(CacheException.class)
+                            .hasCauseInstanceOf(OverloadedException.class);
+                }
                 assertThat(computed).isEmpty();
                 Ballast.assertFull(cluster.node(1));
             }
