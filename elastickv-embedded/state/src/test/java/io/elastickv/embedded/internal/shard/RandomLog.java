@@ -36,7 +36,7 @@ final class RandomLog {
             long logTimeMillis,
             long size,
             Map<String, String> entries,
-            Map<Integer, Long> slotSizes,
+            Map<Integer, List<Long>> slotSizesByBlock,
             List<String> expiring,
             List<String> scan) {}
 
@@ -168,13 +168,15 @@ final class RandomLog {
                         value.version() + " until " + value.expiresAtMillis() + ": " + ShardModel.s(value.value()));
             }
         }
-        Map<Integer, Long> slotSizes = new TreeMap<>();
+        Map<Integer, List<Long>> slotSizesByBlock = new TreeMap<>();
         for (int first = 0; first < KeySlot.COUNT; first += 64) {
             // Most slots are empty, and counting each of them would dominate the time of the tests.
             if (of.store().countKeys(first, first + 63) != 0) {
+                List<Long> sizes = new ArrayList<>(64);
                 for (int slot = first; slot < first + 64; slot++) {
-                    slotSizes.put(slot, of.store().countKeys(slot, slot));
+                    sizes.add(of.store().countKeys(slot, slot));
                 }
+                slotSizesByBlock.put(first, sizes);
             }
         }
         List<String> expiring = new ArrayList<>();
@@ -185,7 +187,7 @@ final class RandomLog {
                 of.logTimeMillis(),
                 of.size(),
                 found,
-                slotSizes,
+                slotSizesByBlock,
                 expiring,
                 ShardModelTest.scanAll(of, 100, 0));
     }
