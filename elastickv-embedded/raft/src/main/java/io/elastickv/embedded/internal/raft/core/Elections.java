@@ -41,6 +41,12 @@ final class Elections {
 
     /** The last term that this member has led, or -1. */
     private long ledTerm = -1;
+
+    /** The last term in which this member has campaigned at its leader's request, or -1. */
+    private long transferTerm = -1;
+
+    private long votesRequestedNanos;
+
     /** The voter that has lost the verdict, if the current candidacy is based on a verdict instead of on votes. */
     private @Nullable String outlivedPartner;
 
@@ -198,7 +204,39 @@ final class Elections {
      */
     private void startElection(boolean leadershipTransfer) {
         becomeCandidate();
-        broadcast(new VoteRequest(s.election.term(), s.log.lastIndex(), s.log.lastTerm(), leadershipTransfer), true);
+        if (leadershipTransfer) {
+            transferTerm = s.election.term();
+        }
+        requestVotes();
+    }
+
+    private void requestVotes() {
+        long term = s.election.term();
+        votesRequestedNanos = s.nowNanos;
+        broadcast(new VoteRequest(term, s.log.lastIndex(), s.log.lastTerm(), term == transferTerm), true);
+    }
+
+    /**
+     * Repeats the vote requests of a transfer, because the former leader has not received its request. That leader
+     * steps down when it learns this member's term, and the group would have no leader for an election timeout.
+     */
+    void onOutdatedLeader() {
+        if (s.election.role() == Role.CANDIDATE
+                && s.election.term() == transferTerm
+                && s.nowNanos != votesRequestedNanos) {
+            requestVotes();
+        }
+    }
+
+    /** Adopts the higher term of a message. */
+    void onHigherTerm(String from, RaftMessage message) {
+        // The target of an old transfer returns with a higher term, but may have given up its election.
+        boolean reclaims =
+                s.election.isLeader() && message instanceof RaftMessage.AppendResponse && leader.hasExpiredTransfer();
+        becomeFollower(message.term(), message instanceof RaftMessage.AppendRequest ? from : null);
+        if (reclaims) {
+            reclaimLeadership(leader.transferIndex());
+        }
     }
 
     /**
@@ -374,20 +412,20 @@ final class Elections {
             s.election.restartTimer(s.nowNanos);
         }
         s.out.sendAfterDurable(from, new VoteResponse(s.election.term(), granted, granted ? forgottenUpToTerm() : 0));
-        if (free && !granted && m.leadershipTransfer() && m.term() == ledTerm + 1) {
-            reclaimLeadership(m);
+        if (free && votedFor == null && !granted && m.leadershipTransfer() && m.term() == ledTerm + 1) {
+            reclaimLeadership(m.lastIndex());
         }
     }
 
     /**
      * Campaigns without waiting for the election timeout, because the target of an abandoned transfer has deposed this
-     * member with an outdated log.
+     * member and may not win.
      */
-    private void reclaimLeadership(VoteRequest late) {
-        if (late.lastIndex() < leader.storedIndex()) {
+    private void reclaimLeadership(long lastIndexOfTarget) {
+        if (lastIndexOfTarget < leader.storedIndex()) {
             campaign();
         } else {
-            // The other voters may lack the newer entries too, and elect the target.
+            // The other voters may have no newer entries, and elect the target.
             s.election.expireAfter(s.nowNanos, s.config.heartbeatIntervalNanos());
         }
     }

@@ -58,6 +58,8 @@ final class Leader {
     private boolean transferAsked;
     private long transferAskedNanos;
     private long transferBeganNanos;
+    private long transferTerm = -1;
+    private long transferIndex;
 
     /** The voter whose next response starts a transfer, unless {@link #offerDeadlineNanos} has passed. */
     private @Nullable String offerTarget;
@@ -437,7 +439,19 @@ final class Leader {
         transferTarget = target;
         transferAsked = false;
         transferBeganNanos = s.nowNanos;
+        transferTerm = s.election.term();
+        transferIndex = s.log.lastIndex();
         s.workPending = true;
+    }
+
+    /** Returns the last index of the log when the last transfer began. */
+    long transferIndex() {
+        return transferIndex;
+    }
+
+    /** Returns whether the last transfer began in this term, and at least an election timeout ago. */
+    boolean hasExpiredTransfer() {
+        return transferTerm == s.election.term() && s.nowNanos - transferBeganNanos >= s.config.electionTimeoutNanos();
     }
 
     /** Returns the time until the transfer is abandoned. A transfer blocks writes, so a failed target ends it early. */

@@ -59,7 +59,7 @@ final class MessageDispatch {
             return;
         }
         if (message.term() > s.election.term()) {
-            elections.becomeFollower(message.term(), message instanceof AppendRequest ? from : null);
+            elections.onHigherTerm(from, message);
         }
         try {
             dispatch(from, sender, message);
@@ -145,6 +145,7 @@ final class MessageDispatch {
             // The sender is the leader of an earlier term. The response carries the current term, which makes the
             // sender step down.
             s.out.send(from, new AppendResponse(s.election.term(), 0, false, 0, 0, m.prevIndex(), 0, 0));
+            elections.onOutdatedLeader();
             return;
         }
         if (s.election.isLeader()) {

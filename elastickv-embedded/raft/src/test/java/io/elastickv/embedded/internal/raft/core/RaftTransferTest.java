@@ -91,6 +91,37 @@ final class RaftTransferTest {
         assertThat(c.core(winner).role()).isEqualTo(Role.LEADER);
     }
 
+    @ParameterizedTest
+    @CsvSource({"50, false, n3", "1050, false, n3", "500, true, n1", "2500, false, n1", "2500, true, n1"})
+    void aTargetThatWasCutOffDuringItsElectionCausesNoOutageWhenItReturns(long millis, boolean writes, String winner) {
+        c.core("n1").transferLeadership("n3");
+        c.drain("n1");
+        c.deliver("n1", "n3");
+        c.take("n3", "n1");
+        c.take("n3", "n2");
+        c.isolate("n3");
+        settleFor(millis);
+        if (writes) {
+            c.propose("n1", "a");
+            c.settle();
+        }
+        c.heal("n3");
+        settleFor(writes ? 110 : 210);
+        assertThat(c.core("n3").leader()).isEqualTo(winner);
+    }
+
+    @Test
+    void aRepeatedVoteRequestDoesNotTurnTheFormerLeaderAgainstItsSuccessor() {
+        c.core("n1").transferLeadership("n3");
+        c.drain("n1");
+        c.deliver("n1", "n3");
+        List<Mail> requests = c.take("n3", "n1");
+        requests.forEach(c::deliver);
+        settleFor(100);
+        requests.forEach(c::deliver);
+        assertThat(c.core("n1").leader()).isEqualTo("n3");
+    }
+
     @Test
     void aVoterCampaignsSoonWhenItsCandidateBecomesUnreachable() {
         c.core("n1").transferLeadership("n3");
