@@ -5,6 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Automation;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedSortedSet;
+import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.Grant;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.UnavailableException;
@@ -106,6 +109,24 @@ class LeaseReadsIT {
             awaitLease(2);
             incrementEverywhere();
         }
+    }
+
+    @Test
+    void aFollowerReadsSetsItself() {
+        DistributedSortedSet<String> written = cluster.node(0).sortedSet("scores", Codecs.utf8());
+        written.add("ann", 1);
+        ElastickvNode follower = cluster.node((cluster.awaitLeaderOf(written.storeKey()) + 1) % NODES);
+        cluster.running().stream()
+                .filter(node -> !node.equals(follower))
+                .forEach(node -> node.functions().registerTransaction("elastickv.set", (tx, keys, argument) -> {
+                    throw new IllegalStateException("forwarded");
+                }));
+        DistributedSortedSet<String> scores = follower.sortedSet("scores", Codecs.utf8());
+
+        await().atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> {
+            assertThat(scores.score("ann")).hasValue(1);
+            assertThat(scores.async().size().join()).isOne();
+        });
     }
 
     @Test

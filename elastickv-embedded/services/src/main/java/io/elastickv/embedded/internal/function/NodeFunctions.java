@@ -91,15 +91,19 @@ public final class NodeFunctions implements Functions {
 
     /** Like {@link #callInternal}, but runs the function on this node. */
     public CompletableFuture<Bytes> callHere(String name, List<Bytes> keys, Bytes argument, Duration timeout) {
-        return onCallbackThread(() -> {
-            RoutedCall call = new RoutedCall(
-                    context,
-                    internalRequest(name, keys, argument),
-                    store.withTimeout(timeout).deadlineNanos(),
-                    false);
-            call.runHere();
-            return call.result;
-        });
+        return onCallbackThread(
+                () -> startHere(store.withTimeout(timeout), internalRequest(name, keys, argument), false));
+    }
+
+    /** Like {@link #transact}, but runs the function on this node. */
+    public Bytes transactHere(String name, List<Bytes> keys, Bytes argument) {
+        return store.await(true, here -> startHere(here, newRequest(name, true, keys, argument), true));
+    }
+
+    private CompletableFuture<Bytes> startHere(Store caller, FunctionRequest request, boolean blocking) {
+        RoutedCall call = new RoutedCall(context, request, caller.deadlineNanos(), blocking);
+        call.runHere();
+        return call.result;
     }
 
     private FunctionRequest internalRequest(String name, List<Bytes> keys, Bytes argument) {

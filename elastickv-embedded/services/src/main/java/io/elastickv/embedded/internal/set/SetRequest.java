@@ -64,6 +64,22 @@ record SetRequest(boolean sorted, Operation operation, long number, int limit, L
         };
     }
 
+    boolean onlyReads() {
+        return switch (operation) {
+            case SIZE,
+                    FIND,
+                    PAGE,
+                    RANK,
+                    DESCENDING_RANK,
+                    RANGE,
+                    DESCENDING_RANGE,
+                    RANGE_BY_SCORE,
+                    COUNT_BY_SCORE,
+                    DESCENDING_RANGE_BY_SCORE -> true;
+            default -> false;
+        };
+    }
+
     boolean isPop() {
         return operation == Operation.POP || operation == Operation.POP_HIGHEST;
     }

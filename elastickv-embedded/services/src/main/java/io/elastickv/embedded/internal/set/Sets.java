@@ -4,13 +4,13 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.DistributedSet;
 import io.elastickv.api.DistributedSortedSet;
-import io.elastickv.api.Functions;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.codec.Writable;
+import io.elastickv.embedded.internal.function.NodeFunctions;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import java.util.List;
@@ -19,15 +19,18 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Creates the sets and sorted sets of a node, and sends their requests to the leader. Thread-safe. */
+/**
+ * Creates the sets and sorted sets of a node, and sends their requests to the leader unless a read lease permits a
+ * local answer. Thread-safe.
+ */
 public final class Sets {
     private static final String FUNCTION = "elastickv.set";
 
     private final Store store;
-    private final Functions functions;
+    private final NodeFunctions functions;
 
     /** Registers the function that performs the operations of all sets and sorted sets. */
-    public Sets(Store store, Functions functions) {
+    public Sets(Store store, NodeFunctions functions) {
         this.store = store;
         this.functions = functions;
         functions.registerTransaction(FUNCTION, (tx, keys, argument) -> {
@@ -49,13 +52,25 @@ public final class Sets {
 
     SetReply call(Bytes key, SetRequest request) {
         await(request.feature());
-        return decode(functions.transact(FUNCTION, List.of(key), encode(request)));
+        Bytes argument = encode(request);
+        return decode(
+                readsHere(key, request)
+                        ? functions.transactHere(FUNCTION, List.of(key), argument)
+                        : functions.transact(FUNCTION, List.of(key), argument));
     }
 
     CompletableFuture<SetReply> callAsync(Bytes key, SetRequest request) {
         Bytes argument = encode(request);
-        return since(request.feature(), () -> functions.transactAsync(FUNCTION, List.of(key), argument))
+        return since(
+                        request.feature(),
+                        () -> readsHere(key, request)
+                                ? functions.callHere(FUNCTION, List.of(key), argument, store.timeout())
+                                : functions.transactAsync(FUNCTION, List.of(key), argument))
                 .thenApply(Sets::decode);
+    }
+
+    private boolean readsHere(Bytes key, SetRequest request) {
+        return request.onlyReads() && store.leasedReads().covers(UnsafeBytes.array(key));
     }
 
     /** Performs a request on this node, so the leader need not know the operation. */
