@@ -38,9 +38,7 @@ final class CacheLimits {
                         .min(Duration::compareTo)
                         .map(Expiry::after)
                         .orElse(null);
-        idle = expiry != null && policy.timeToIdle().isPresent()
-                ? new IdleExpiry(node.store().async(), System::nanoTime)
-                : null;
+        idle = expiry != null && policy.timeToIdle().isPresent() ? new IdleExpiry(node) : null;
     }
 
     /** Runs the write of one entry, or returns an empty optional if the entry does not fit. */

@@ -74,9 +74,8 @@ final class CacheEntries implements BackgroundWrites.Target {
         this.markers = new PendingLoads<>(node, "spring.loads.", map);
         this.memory = new CacheLimits(node, map.name(), settings);
         this.counters = counters;
-        this.idleExpiry = settings.timeToIdle()
-                .map(time -> new IdleExpiry(store.async(), System::nanoTime))
-                .orElse(null);
+        this.idleExpiry =
+                settings.timeToIdle().map(time -> new IdleExpiry(node)).orElse(null);
         this.unreadable = new RareWarning("An entry of the cache " + name + " cannot be read and is treated as a miss."
                 + " The class or the codec of the value may have changed. The next put or load replaces the entry.");
     }

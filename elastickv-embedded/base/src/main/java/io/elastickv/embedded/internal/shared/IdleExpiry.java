@@ -5,12 +5,16 @@ import io.elastickv.api.Batch;
 import io.elastickv.api.BatchResult;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Condition;
+import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyInfo;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -53,8 +57,13 @@ public final class IdleExpiry {
 
     private final AsyncKeyValueStore store;
     private final LongSupplier nanos;
+    private final Function<Bytes, Duration> knownTimeToLive;
     private final Semaphore inFlight = new Semaphore(CHECKS_IN_FLIGHT);
-    private final Queue<Runnable> waiting = new LinkedBlockingQueue<>(WAITING_CHECKS);
+    private final Queue<Bytes> waiting = new LinkedBlockingQueue<>(WAITING_CHECKS);
+
+    /** The latest extension of each waiting key, so that a key waits only once. */
+    private final Map<Bytes, Function<KeyInfo, CompletableFuture<Boolean>>> extensions = new ConcurrentHashMap<>();
+
     private final AtomicInteger startRequests = new AtomicInteger();
 
     /**
@@ -63,9 +72,20 @@ public final class IdleExpiry {
      */
     private final AtomicReferenceArray<@Nullable Check> checks = new AtomicReferenceArray<>(REMEMBERED_KEYS);
 
-    public IdleExpiry(AsyncKeyValueStore store, LongSupplier nanos) {
+    public IdleExpiry(ElastickvNode node) {
+        this(
+                node.store().async(),
+                System::nanoTime,
+                key -> NodeInternals.find(node)
+                        .map(internals -> internals.timeToLiveUnderLease(key))
+                        .orElse(Duration.ZERO));
+    }
+
+    /** Creates an instance whose {@code knownTimeToLive} works like {@link NodeInternals#timeToLiveUnderLease}. */
+    public IdleExpiry(AsyncKeyValueStore store, LongSupplier nanos, Function<Bytes, Duration> knownTimeToLive) {
         this.store = store;
         this.nanos = nanos;
+        this.knownTimeToLive = knownTimeToLive;
     }
 
     /** Returns how long an entry is stored after a write or an extension. */
@@ -98,26 +118,42 @@ public final class IdleExpiry {
      * the extension fails, the next read of the entry tries again.
      */
     public void accessed(Bytes key, Duration timeToIdle, Function<KeyInfo, CompletableFuture<Boolean>> extension) {
-        int index = key.hashCode() & (REMEMBERED_KEYS - 1);
+        int index = indexOf(key);
         Check last = checks.get(index);
         long now = nanos.getAsLong();
         if (last != null && last.key.equals(key) && now - last.nanos < TimeUnit.NANOSECONDS.convert(timeToIdle) / 8) {
             return;
         }
         checks.set(index, new Check(key, now));
-        if (!waiting.offer(() -> check(key, index, extension))) {
+        // Reads under a lease are faster than background checks, and would crowd the due entries out of the queue.
+        long idleMillis = TimeUnit.MILLISECONDS.convert(timeToIdle);
+        if (knownTimeToLive.apply(key).toMillis() - idleMillis > idleMillis / 8) {
+            return;
+        }
+        if (extensions.put(key, extension) == null && !waiting.offer(key)) {
+            extensions.remove(key);
             checks.set(index, null);
         }
         startChecks();
     }
 
-    private void check(Bytes key, int index, Function<KeyInfo, CompletableFuture<Boolean>> extension) {
+    /** Returns whether so many checks are waiting that readers should slow down. */
+    public boolean isBehind() {
+        return waiting.size() > WAITING_CHECKS / 2;
+    }
+
+    private static int indexOf(Bytes key) {
+        return key.hashCode() & (REMEMBERED_KEYS - 1);
+    }
+
+    private void check(Bytes key) {
+        var extension = Objects.requireNonNull(extensions.remove(key));
         var unused = store.metadata(key)
                 .thenCompose(found -> found.map(extension).orElse(CompletableFuture.completedFuture(false)))
                 .whenComplete((extended, failure) -> {
                     inFlight.release();
                     if (failure != null) {
-                        checks.set(index, null);
+                        checks.set(indexOf(key), null);
                     }
                     startChecks();
                 });
@@ -128,7 +164,7 @@ public final class IdleExpiry {
         if (startRequests.getAndIncrement() == 0) {
             do {
                 while (!waiting.isEmpty() && inFlight.tryAcquire()) {
-                    waiting.remove().run();
+                    check(waiting.remove());
                 }
             } while (startRequests.decrementAndGet() > 0);
         }

@@ -70,6 +70,9 @@ public interface NodeInternals {
     @Nullable
     Map<Bytes, VersionedValue> snapshotUnderLease(List<Bytes> keys, long maxBytes);
 
+    /** Returns a key's remaining time to live if the key has one and a read lease covers the key, or else zero. */
+    Duration timeToLiveUnderLease(Bytes key);
+
     /** The operations of a transaction that only this project's modules use. */
     interface InternalTransaction {
         /** See {@link NodeInternals#allowOnFullNode}. */

@@ -1,9 +1,12 @@
 package io.elastickv.embedded.internal.routing;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.command.query.Query;
 import io.elastickv.embedded.internal.command.query.QueryResult;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +29,14 @@ public final class LeasedReads {
     /** Returns the linearizable value of a key, or null. */
     public QueryResult.@Nullable Value get(byte[] key) {
         return (QueryResult.Value) query(replicaOf(key), new Query.Get(key));
+    }
+
+    /** Returns a key's remaining time to live, or zero if the key has none or the read needs a request. */
+    public Duration timeToLive(Bytes key) {
+        byte[] array = UnsafeBytes.array(key);
+        return query(replicaOf(array), new Query.Describe(array)) instanceof QueryResult.Described found
+                ? Duration.ofMillis(found.timeToLiveMillis())
+                : Duration.ZERO;
     }
 
     /**

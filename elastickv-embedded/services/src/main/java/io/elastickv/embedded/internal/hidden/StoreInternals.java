@@ -68,6 +68,11 @@ public final class StoreInternals implements NodeInternals, SlotScans {
     }
 
     @Override
+    public Duration timeToLiveUnderLease(Bytes key) {
+        return store.leasedReads().timeToLive(key);
+    }
+
+    @Override
     public boolean isActive(ClusterFeature feature) {
         return store.isActive(feature);
     }

@@ -36,6 +36,8 @@ public final class MapPolicies {
 
     private static final long LEAST_TIMEOUT_NANOS = 500_000_000L;
 
+    private static final long READ_PAUSE_NANOS = 1_000_000L;
+
     private final Store store;
     private final SizeBounds bounds;
     private final IdleExpiry idleExpiry;
@@ -60,7 +62,7 @@ public final class MapPolicies {
     public MapPolicies(Store store, SizeBounds bounds, Map<String, MapPolicy> configured) {
         this.store = store.patient();
         this.bounds = bounds;
-        this.idleExpiry = new IdleExpiry(this.store.async(), store::nanoTime);
+        this.idleExpiry = new IdleExpiry(this.store.async(), store::nanoTime, store.leasedReads()::timeToLive);
         this.configured = new ConcurrentHashMap<>(configured);
     }
 
@@ -106,6 +108,17 @@ public final class MapPolicies {
         if (found && rule.timeToIdle() != null) {
             idleExpiry.accessed(
                     at, rule.timeToIdle(), entry -> Deadlines.extend(store.async(), at, entry, rule.policy()));
+        }
+    }
+
+    /** Delays a blocking read while the extensions of expiries lag, because reads under a lease would outrun them. */
+    void paceRead(String map) {
+        if (idleExpiry.isBehind() && ruleOf(map).timeToIdle() != null) {
+            store.await(false, here -> {
+                CompletableFuture<Boolean> over = new CompletableFuture<>();
+                here.after(READ_PAUSE_NANOS, () -> over.complete(true));
+                return over;
+            });
         }
     }
 

@@ -238,22 +238,26 @@ public sealed class StoreMap<K, V> implements TransactionalMap<K, V> permits Sto
     @Override
     public Optional<V> get(K key) {
         Bytes at = storeKey(key);
+        services.policies().paceRead(format.name);
         return recordRead(at, store.awaitValue(at)).map(stored -> format.value(at, stored.value()));
     }
 
     @Override
     public Optional<Versioned<V>> getVersioned(K key) {
         Bytes at = storeKey(key);
+        services.policies().paceRead(format.name);
         return recordRead(at, store.awaitValue(at)).map(stored -> format.versioned(at, stored));
     }
 
     @Override
     public boolean containsKey(K key) {
+        services.policies().paceRead(format.name);
         return await(false, map -> map.containsKey(key));
     }
 
     @Override
     public Map<K, V> getAll(Collection<? extends K> keys) {
+        services.policies().paceRead(format.name);
         return await(false, map -> map.getAll(keys));
     }
 

@@ -5,21 +5,35 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.Codecs;
+import io.elastickv.api.DistributedMap;
+import io.elastickv.api.KeyInfo;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.MapPolicy;
+import io.elastickv.api.PutOptions;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.command.query.QueryResult;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.eviction.SizeBounds;
+import io.elastickv.embedded.internal.map.MapFormat;
+import io.elastickv.embedded.internal.map.MapPolicies;
+import io.elastickv.embedded.internal.map.MapServices;
+import io.elastickv.embedded.internal.map.StoreMap;
 import io.elastickv.embedded.internal.raft.core.model.NodeLeases;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,6 +44,9 @@ final class LeasedReadsTest {
     private static final List<byte[]> ARRAYS =
             KEYS.stream().map(Bytes::toByteArray).toList();
     private static final Bytes KEY = KEYS.get(0);
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration IDLE = Duration.ofHours(1);
+    private static final Duration DUE = IDLE.dividedBy(2);
 
     private StoreFixture fixture;
     private KeyValueStore store;
@@ -137,6 +154,74 @@ final class LeasedReadsTest {
         }
         writer.join();
         await().until(() -> leased.snapshot(ARRAYS, 100) != null);
+    }
+
+    @Test
+    void aFloodOfReadsDoesNotCostAnotherEntryItsTimeToIdle() {
+        DistributedMap<Long, Long> map = mapWithTimeToIdle();
+        fill(map, 0, 8_000, DUE);
+        fill(map, 8_000, 42_000, IDLE.multipliedBy(2));
+        CompletableFuture<Boolean> resumed = new CompletableFuture<>();
+        fixture.store.callback(resumed::join);
+        try {
+            for (int round = 0; round < 8; round++) {
+                LongStream.range(1, 8_000).forEach(map::get);
+            }
+            LongStream.range(8_000, 42_000).forEach(map::get);
+            map.get(0L);
+        } finally {
+            resumed.complete(true);
+        }
+
+        awaitExtended(map, 1);
+    }
+
+    @Test
+    @Tag("extended")
+    void aBlockingReaderDoesNotOutrunTheExtensions() {
+        DistributedMap<Long, Long> map = mapWithTimeToIdle();
+        fill(map, 0, 34_000, DUE);
+        CompletableFuture<Boolean> resumed = new CompletableFuture<>();
+        fixture.store.callback(resumed::join);
+        Thread reader = new Thread(() -> LongStream.range(0, 34_000).forEach(map::get));
+        try {
+            reader.start();
+            await().atMost(PATIENCE).until(() -> reader.getState() != Thread.State.RUNNABLE);
+        } finally {
+            resumed.complete(true);
+        }
+
+        awaitExtended(map, 34_000);
+    }
+
+    private DistributedMap<Long, Long> mapWithTimeToIdle() {
+        var bounds = new SizeBounds("n1", fixture.store, null);
+        var policies = new MapPolicies(
+                fixture.store, bounds, Map.of("m", MapPolicy.none().withTimeToIdle(IDLE)));
+        var services = new MapServices(null, null, null, bounds, policies, null, Runnable::run, Runnable::run);
+        var map = new StoreMap<>(fixture.store, services, new MapFormat<>("m", Codecs.int64(), Codecs.int64()));
+        assertThat(map.policy().timeToIdle()).contains(IDLE);
+        return map;
+    }
+
+    private void fill(DistributedMap<Long, Long> map, long from, long to, Duration life) {
+
+        PutOptions options = PutOptions.defaults().expireAfter(life);
+        for (long first = from; first < to; first += 500) {
+            Futures.all(LongStream.range(first, first + 500)
+                            .mapToObj(key -> store.async()
+                                    .put(map.storeKey(key), Codecs.int64().encode(key), options)))
+                    .join();
+        }
+    }
+
+    private void awaitExtended(DistributedMap<Long, Long> map, long keys) {
+        await().atMost(PATIENCE)
+                .until(() -> LongStream.range(0, keys)
+                        .mapToObj(key -> store.metadata(map.storeKey(key))
+                                .flatMap(KeyInfo::timeToLive)
+                                .orElseThrow())
+                        .allMatch(left -> left.compareTo(DUE) > 0));
     }
 
     private static long numberOf(StoredValue stored) {
