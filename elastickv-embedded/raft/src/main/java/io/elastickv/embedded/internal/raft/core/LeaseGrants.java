@@ -143,7 +143,12 @@ final class LeaseGrants {
 
     /** Returns whether all holders are voters. A removed member may not have returned its grant yet. */
     boolean areHeldByVoters() {
-        return grants.isEmpty() || grants.stream().allMatch(grant -> s.members.isVoter(grant.holder));
+        for (int i = 0; i < grants.size(); i++) {
+            if (!s.members.isVoter(grants.get(i).holder)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Returns whether a grant of an earlier term keeps this member from acknowledging and committing entries. */
