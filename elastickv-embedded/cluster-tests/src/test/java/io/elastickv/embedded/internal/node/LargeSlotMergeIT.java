@@ -22,6 +22,7 @@ import io.elastickv.embedded.internal.command.field.CopyId;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.node.control.OwnershipProtocol;
 import io.elastickv.embedded.internal.routing.MemoryLimits;
 import io.elastickv.embedded.internal.shard.PartialCopy;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
@@ -117,7 +118,7 @@ final class LargeSlotMergeIT {
                     },
                     threads);
 
-            awaitCopyWhileServing(cluster);
+            awaitCopyWhileServing(cluster, merge);
             int crashed = LocalCluster.numberOf(leader(cluster, crashedShard).name());
             cluster.crash(crashed);
             cluster.restart(crashed);
@@ -136,18 +137,35 @@ final class LargeSlotMergeIT {
         }
     }
 
-    private static void awaitCopyWhileServing(LocalCluster cluster) {
-        EmbeddedNode node = nodes(cluster).get(0);
-        ShardStateMachine source = replica(node, 1);
+    private static void awaitCopyWhileServing(LocalCluster cluster, CompletableFuture<?> merge) {
         Awaitility.await("several parts of a slot that is still served")
                 .atMost(PATIENCE)
                 .pollInterval(Duration.ofMillis(1))
-                .until(() -> {
-                    PartialCopy copy = replica(node, 0).partialCopy();
-                    return copy != null
-                            && copy.parts() > 3
-                            && source.ownership().slots().contains(SLOT);
-                });
+                .failFast(() -> assertThat(merge).as("the merge").isNotDone())
+                // A single follower can lag behind for the whole copy.
+                .until(() -> nodes(cluster).stream()
+                                .map(node -> replica(node, 0).partialCopy())
+                                .anyMatch(copy -> copy != null && copy.parts() > 3)
+                        && nodes(cluster).stream()
+                                .allMatch(node ->
+                                        replica(node, 1).ownership().slots().contains(SLOT)));
+    }
+
+    @Test
+    void theSlotStaysAvailableWhileTheTargetHasNoKnownLeader() {
+        try (LocalCluster cluster = twoShards().nodes(1).startAndAwaitReady()) {
+            EmbeddedNode node = leader(cluster, 1);
+            awaitVersion(node, ClusterVersion.CURRENT);
+            fill(node.store(), 10, 100_000);
+            long epoch = replica(node, 1).ownership().epoch();
+            var give = new OwnershipProtocol.Give(1, epoch, epoch + 1, KeySlot.COUNT / 2, SLOT, 0, "");
+
+            assertThat(node.control()
+                            .give(node.name(), give, SplitCluster.deadline())
+                            .text())
+                    .contains("no known leader");
+            assertThat(node.store().get(key(0))).isPresent();
+        }
     }
 
     @Test

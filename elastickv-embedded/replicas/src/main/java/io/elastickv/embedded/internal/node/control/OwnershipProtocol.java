@@ -75,7 +75,8 @@ public final class OwnershipProtocol {
      *
      * @param leader the leader of the target shard {@code to}, or an empty string. If a leader is given, the source
      *     shard sends it the slots' data immediately, which keeps the slots' downtime short. With an empty string, the
-     *     source shard waits for a separate {@link Absorb} request
+     *     source shard keeps slots that need a background copy, and otherwise waits for a separate {@link Absorb}
+     *     request
      */
     public record Give(int shard, long expectedEpoch, long epoch, int first, int last, int to, String leader) {
 

@@ -231,14 +231,12 @@ public final class SlotMoves {
         long bytes = machine.chunkBytes(give.first(), give.last());
         if (!copies && machine.measure(sizes.mostBytes(), MAX_WHOLE_ENTRIES) < give.last()) {
             answer.accept(tooLarge("the slots have become too large to move: they have"));
-        } else if (copies
-                && !to.leader().isEmpty()
-                && bytes > sizes.copyLimits().partBytes()) {
-            transfers.start(host, give, to, answer);
-        } else if (bytes > sizes.mostBytes()) {
+        } else if (!copies || bytes <= sizes.copyLimits().partBytes()) {
+            owners.propose(host, encoded(give), sending(request, answer), GIVEN);
+        } else if (to.leader().isEmpty()) {
             answer.accept(Answer.later("the target shard has no known leader"));
         } else {
-            owners.propose(host, encoded(give), sending(request, answer), GIVEN);
+            transfers.start(host, give, to, answer);
         }
     }
 
