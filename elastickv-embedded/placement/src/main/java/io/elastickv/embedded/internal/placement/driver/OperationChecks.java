@@ -117,6 +117,7 @@ final class OperationChecks {
                     name(id) + " has no replica on " + removes);
             if (adds != null) {
                 target(id, adds);
+                require(!adds.equals(removes), name(id) + " already has a replica on " + adds);
             } else {
                 require(
                         known.replicas().size() > 1,

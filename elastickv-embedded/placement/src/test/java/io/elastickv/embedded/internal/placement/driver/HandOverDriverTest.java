@@ -60,6 +60,16 @@ class HandOverDriverTest {
     }
 
     @Test
+    void aLearnerCannotBeMovedToItsOwnNode() {
+        String newcomer = start();
+        rig.world.groups.get(0).replicas.put(newcomer, new FakeWorld.Replica(false));
+        rig.world.tick(1);
+
+        assertThat(rig.refused(new PlacementRequest.Move(0, newcomer, newcomer)))
+                .contains("already has a replica on " + newcomer);
+    }
+
+    @Test
     void surplusReplicasAreRemovedIfNoNodeStops() {
         start();
         rig.rounds(40);
