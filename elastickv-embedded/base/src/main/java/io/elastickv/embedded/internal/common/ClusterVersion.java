@@ -24,11 +24,14 @@ public final class ClusterVersion {
     /** The cluster version of release 0.3.0, commit 79717b2a. */
     public static final int FOURTH = 4;
 
-    /** The cluster version of the commands and formats that were added after release 0.3.0. */
+    /** The cluster version of release 0.4.0, commit 2607cb1f. */
     public static final int FIFTH = 5;
 
+    /** The cluster version of the commands and formats that were added after release 0.4.0. */
+    public static final int SIXTH = 6;
+
     /** The name of the release that introduced each cluster version, starting with {@link #FIRST}. */
-    private static final List<String> RELEASES = List.of("0.0.1", "0.1.0", "0.2.0", "0.3.0", "0.4.0");
+    private static final List<String> RELEASES = List.of("0.0.1", "0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0");
 
     /** The newest cluster version that this library supports. */
     public static final int CURRENT = RELEASES.size();
