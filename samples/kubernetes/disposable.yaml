@@ -40,6 +40,7 @@ spec:
             # To meet in a bucket, write s3://bucket/shop here, and add AWS_REGION and the AWS credentials.
             - {name: ELASTICKV_MEETINGPLACE, value: jdbc}
             # The loss of a pod then loses no write, even if it was the only pod. "always" also covers all pods at once.
+            # Pods on one machine are lost together. See "When a machine is lost" in docs/operations/deployment.md.
             - {name: ELASTICKV_WAITFORMEETINGPLACE, value: when-alone}
           readinessProbe: # Succeeds when the pod holds its replicas. The probe does not check the database.
             httpGet: {path: /actuator/health/readiness, port: 8080}

@@ -13,8 +13,9 @@ public enum MeetingPlaceWait {
     NEVER,
 
     /**
-     * A write waits if it has no second copy on another instance. The loss of one machine then loses nothing and needs
-     * no operator, even if only one instance runs. This value suits most applications.
+     * A write waits if it has no second copy on another instance. The crash of one instance then loses nothing, even if
+     * it was the only instance. This value suits most applications that run one instance per machine. The loss of a
+     * machine with several instances can lose writes and need an operator.
      */
     WHEN_ALONE,
 

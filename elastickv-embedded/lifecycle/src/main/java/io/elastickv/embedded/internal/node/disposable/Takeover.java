@@ -158,7 +158,7 @@ final class Takeover {
                 + switch (log.policy.chosen()) {
                     case NEVER ->
                         ". With waitForMeetingPlace(WHEN_ALONE) (elastickv.wait-for-meeting-place=when-alone),"
-                                + " the loss of one machine loses nothing and needs no operator";
+                                + " the crash of a single instance loses nothing";
                     case WHEN_ALONE ->
                         ". With waitForMeetingPlace(ALWAYS), even the loss of all instances loses nothing";
                     case ALWAYS -> "";
