@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests rolling upgrades from release 0.3.0 to this version. */
+@Tag("extended")
 @Timeout(480)
 final class UpgradeFrom030IT {
     private static final ServicesUpgrade UPGRADE = new ServicesUpgrade("79717b2a", ClusterVersion.FOURTH);
@@ -16,26 +17,22 @@ final class UpgradeFrom030IT {
     Path directory;
 
     @Test
-    @Tag("ci")
     void noCallFailsOnTheDefaultEngine() throws Exception {
         UPGRADE.onTheDefaultEngine(directory);
     }
 
     @Test
-    @Tag("ci")
     void noCallFailsOnJGroupsRaft() throws Exception {
         UPGRADE.onJGroupsRaft(directory);
     }
 
     @Test
-    @Tag("extended")
     void noCallFailsOnTheDiskStorage() throws Exception {
         UPGRADE.onTheDiskStorage(directory);
     }
 
     /** The release uses leader leases, which this version neither requests nor grants. */
     @Test
-    @Tag("extended")
     void noCallFailsWithLeaseReads() throws Exception {
         UPGRADE.withLeaseReads(directory);
     }

@@ -26,13 +26,24 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** Moves disposable instances between release 0.3.0 and this version, without holding the upgrade. */
+/** Moves disposable instances between a release and this version, without holding the upgrade. */
 @Tag("extended")
 @Timeout(900)
+@ParameterizedClass
+@CsvSource({"79717b2a, 4", "2607cb1f, 5"})
 final class RolloutUndoIT {
     private static final Duration PATIENCE = ReleaseUpgrade.PATIENCE;
     private static final int ENTRIES = 2_000;
+
+    @Parameter(0)
+    String commit;
+
+    @Parameter(1)
+    int releasedVersion;
 
     @TempDir
     Path directory;
@@ -43,7 +54,7 @@ final class RolloutUndoIT {
 
     @BeforeEach
     void prepare() throws Exception {
-        release = ReleasedLibrary.compile("79717b2a", directory, "elastickv-api", "elastickv-embedded");
+        release = ReleasedLibrary.compile(commit, directory, "elastickv-api", "elastickv-embedded");
         settings.put("meetingPlace", directory.resolve("meeting").toString());
         instances = new DisposableProcesses(directory, "128m", settings);
     }
@@ -58,13 +69,13 @@ final class RolloutUndoIT {
     @Test
     void aRolloutIsUndoneAndRepeatedWithoutAFailedCall() {
         for (int i = 0; i < 3; i++) {
-            start(ClusterVersion.FOURTH);
+            start(releasedVersion);
         }
         instances.awaitSettled();
         try (ElastickvNode client = client()) {
             PutLoad.fill(client.store(), ENTRIES);
             try (SteadyLoad load = SteadyLoad.paced(client)) {
-                for (int version : List.of(ClusterVersion.CURRENT, ClusterVersion.FOURTH, ClusterVersion.CURRENT)) {
+                for (int version : List.of(ClusterVersion.CURRENT, releasedVersion, ClusterVersion.CURRENT)) {
                     for (ProcessMember replaced : instances.running()) {
                         start(version);
                         instances.terminate(replaced);
@@ -89,7 +100,7 @@ final class RolloutUndoIT {
     @Test
     void aStoppedClusterContinuesWithThisVersionAndThenWithTheReleaseAgain() {
         long starts = 0;
-        for (int version : List.of(ClusterVersion.FOURTH, ClusterVersion.CURRENT, ClusterVersion.FOURTH)) {
+        for (int version : List.of(releasedVersion, ClusterVersion.CURRENT, releasedVersion)) {
             ProcessMember only = start(version);
             try (ElastickvNode client = client()) {
                 assertThat(client.store().increment(Bytes.utf8("starts"), 1)).isEqualTo(++starts);
@@ -103,7 +114,7 @@ final class RolloutUndoIT {
 
     /** Starts an instance whose library has the given cluster version. */
     private ProcessMember start(int version) {
-        settings.compute("patch", (key, before) -> version == ClusterVersion.FOURTH ? release : null);
+        settings.compute("patch", (key, before) -> version == releasedVersion ? release : null);
         ProcessMember instance = instances.start();
         instance.awaitServing();
         return instance;
@@ -126,6 +137,6 @@ final class RolloutUndoIT {
         assertThat(instances.running())
                 .map(instance -> status.nodeVersions().get(instance.name()))
                 .containsOnly(libraryVersion);
-        assertThat(status.activeVersion()).isEqualTo(ClusterVersion.FOURTH);
+        assertThat(status.activeVersion()).isEqualTo(releasedVersion);
     }
 }
