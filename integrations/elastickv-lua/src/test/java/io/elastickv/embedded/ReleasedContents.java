@@ -10,7 +10,8 @@ import java.util.Properties;
 /** Writes, checks and changes the data in the archives of a release. The data needs Redis commands and Lua scripts. */
 enum ReleasedContents {
     OF_020,
-    OF_030;
+    OF_030,
+    OF_040;
 
     /** The length of all delays, visibility timeouts and times to live in the data. */
     static final Duration LIFETIME = Duration.ofHours(1);
@@ -23,6 +24,9 @@ enum ReleasedContents {
                 new Release030Additions(node, redis).write(notes);
             }
         }
+        if (compareTo(OF_040) >= 0) {
+            new Release040Additions(node).write(notes);
+        }
     }
 
     void check(ElastickvNode node, InstantSource clock, Properties notes) {
@@ -32,6 +36,9 @@ enum ReleasedContents {
             if (this != OF_020) {
                 new Release030Additions(node, redis).check(notes);
             }
+        }
+        if (compareTo(OF_040) >= 0) {
+            new Release040Additions(node).check();
         }
     }
 
@@ -43,6 +50,9 @@ enum ReleasedContents {
                 new Release030Additions(node, redis).keepUsing(notes);
             }
         }
+        if (compareTo(OF_040) >= 0) {
+            new Release040Additions(node).keepUsing(notes);
+        }
     }
 
     void checkAfterLifetime(ElastickvNode node, InstantSource clock) {
@@ -53,6 +63,9 @@ enum ReleasedContents {
             if (this != OF_020) {
                 new Release030Additions(node, redis).checkAfterLifetime();
             }
+        }
+        if (compareTo(OF_040) >= 0) {
+            new Release040Additions(node).checkAfterLifetime();
         }
     }
 }
