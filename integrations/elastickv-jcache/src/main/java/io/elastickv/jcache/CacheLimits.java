@@ -7,11 +7,14 @@ import io.elastickv.api.Limits;
 import io.elastickv.api.MapPolicy;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.Versioned;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.embedded.internal.shared.CacheEntryKind;
 import io.elastickv.embedded.internal.shared.CacheRoom;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.FullNode;
 import io.elastickv.embedded.internal.shared.IdleExpiry;
 import io.elastickv.embedded.internal.shared.NodeInternals;
+import io.elastickv.embedded.internal.shared.OpenCache;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -28,7 +31,10 @@ final class CacheLimits {
     /** The expiry of a written entry, or null if the cache's {@code ExpiryPolicy} decides. */
     final @Nullable Expiry expiry;
 
-    CacheLimits(ElastickvNode node, String map, MapPolicy policy, boolean hasExpiryPolicy) {
+    final OpenCache eviction;
+
+    CacheLimits(
+            ElastickvNode node, String map, MapPolicy policy, Optional<Boolean> evictable, boolean hasExpiryPolicy) {
         this.node = node;
         this.map = map;
         this.policy = policy;
@@ -39,27 +45,51 @@ final class CacheLimits {
                         .map(Expiry::after)
                         .orElse(null);
         idle = expiry != null && policy.timeToIdle().isPresent() ? new IdleExpiry(node) : null;
+        eviction = CacheRoom.of(node).open(map, evictable);
     }
 
-    /** Runs the write of one entry, or returns an empty optional if the entry does not fit. */
-    <R> Optional<R> writeIfRoom(long bytes, Supplier<R> write) {
+    /** Returns whether a plain put over the given value, or over none, stores state. */
+    boolean keeps(@Nullable Bytes stored) {
+        return !eviction.rule().evicts(stored == null ? CacheEntryKind.COPY : CacheEntryKind.of(map, stored));
+    }
+
+    /**
+     * Runs the write of one entry, or returns an empty optional if the entry does not fit. An entry that will not give
+     * way may use the nodes' memory like any other data.
+     */
+    <R> Optional<R> writeIfRoom(Bytes storeKey, Bytes value, CacheEntryKind kind, Supplier<R> write) {
+        long bytes = (long) storeKey.length() + value.length();
         // The store must report a value above its size limit, however much room there is.
         if (!CacheRoom.isCache(map) || bytes > Limits.MAX_VALUE_BYTES) {
             return Optional.of(write.get());
         }
         CacheRoom room = CacheRoom.of(node);
+        boolean known = eviction.awaitRule();
+        if (kind == CacheEntryKind.COPY) {
+            eviction.copyWritten();
+        }
         try {
-            Optional<R> result = room.writeIfRoom(bytes, write);
+            boolean givesWay = known && eviction.rule().evicts(kind);
+            Optional<R> result = givesWay ? room.writeIfRoom(bytes, write) : Optional.empty();
+            if (result.isEmpty() && (!givesWay || needsNoRoom(storeKey, bytes))) {
+                result = Optional.of(write.get());
+            }
             if (result.isPresent()) {
                 policy.maxSize().ifPresent(max -> room.limitEntries(map, max, 1).join());
             }
             return result;
         } catch (OverloadedException e) {
-            if (FullNode.isRefusal(e)) {
+            if (known && FullNode.isRefusal(e)) {
                 return Optional.empty();
             }
             throw e;
         }
+    }
+
+    private boolean needsNoRoom(Bytes storeKey, long bytes) {
+        Bytes old = node.store().get(storeKey).map(VersionedValue::value).orElse(null);
+        long replacedBytes = old == null ? 0 : (long) storeKey.length() + old.length() - Envelope.HEADER_BYTES;
+        return keeps(old) || CacheRoom.of(node).fitsReserve(map, bytes, replacedBytes);
     }
 
     /** Returns the {@link Envelope#deadlineMillis} of a new value. Older nodes cannot read a value with a deadline. */

@@ -27,7 +27,6 @@ final class Draft<K, V> implements MutableEntry<K, V> {
     private final Backend<K, V> backend;
     private Intent intent = Intent.NONE;
     private boolean mayBeInBackend;
-    private boolean claimed;
     private @Nullable V value;
 
     Draft(K key, @Nullable Versioned<Bytes> found, EntryStore<K, V> store, Backend<K, V> backend) {
@@ -99,17 +98,6 @@ final class Draft<K, V> implements MutableEntry<K, V> {
             setValue(next);
         }
         return condition;
-    }
-
-    /** Sets the value if the entry is absent, and returns whether the entry was absent. */
-    boolean claim(V next) {
-        claimed = setIf(!exists(), next);
-        return claimed;
-    }
-
-    /** Returns whether the caller relies on having created the entry, so that the write must not be skipped. */
-    boolean isClaimed() {
-        return claimed;
     }
 
     /** Marks the entry for removal and returns whether the entry had a value. */

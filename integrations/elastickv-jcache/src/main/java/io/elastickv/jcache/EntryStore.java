@@ -14,6 +14,7 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.api.Versioned;
+import io.elastickv.embedded.internal.shared.CacheEntryKind;
 import io.elastickv.embedded.internal.shared.PendingLoads;
 import java.security.SecureRandom;
 import java.util.Collection;
@@ -51,7 +52,8 @@ final class EntryStore<K, V> {
         node = manager.node();
         map = manager.mapOf(name);
         loads = manager.loadsOf(map);
-        limits = new CacheLimits(node, map.name(), manager.policies.of(name), hasExpiryPolicy);
+        limits = new CacheLimits(
+                node, map.name(), manager.policies.of(name), manager.policies.evictable(name), hasExpiryPolicy);
         keyType = settings.getKeyType();
         valueType = settings.getValueType();
         if (settings instanceof CodecConfiguration<K, V> coded) {
@@ -92,8 +94,43 @@ final class EntryStore<K, V> {
         return Calls.get(() -> map.containsKey(encodeKey(key)));
     }
 
+    /** Makes all entries, old and new, evictable whatever the setting says. Neither blocks nor throws. */
+    void alwaysGiveWay() {
+        limits.eviction.alwaysGiveWay();
+    }
+
+    /** Returns whether a plain put over the given entry, or over none, stores state. */
+    boolean keeps(@Nullable Versioned<Bytes> found) {
+        return limits.keeps(found == null ? null : found.value());
+    }
+
+    /** Lets the node find out which release has stored the entries, before the caller removes them. */
+    void awaitRule() {
+        Calls.run(limits.eviction::awaitRule);
+    }
+
+    void close() {
+        limits.eviction.close();
+    }
+
     Bytes wrap(EventType type, Bytes value) {
-        return new Envelope(type, origin, value.length() == 0 ? 0 : limits.deadlineMillis(), value).encode();
+        return wrap(type, value, false);
+    }
+
+    Bytes wrap(EventType type, Bytes value, boolean state) {
+        int mark = state ? CacheEntryKind.JCACHE_STATE : CacheEntryKind.JCACHE_COPY;
+        return new Envelope(type, mark, (int) origin, value.length() == 0 ? 0 : limits.deadlineMillis(), value)
+                .encode();
+    }
+
+    /** Runs a transaction that stores at most a copy. */
+    <R> R transact(
+            Bytes key,
+            @Nullable Bytes value,
+            @Nullable CacheLoad load,
+            boolean mayBeSlow,
+            BiFunction<Transaction, @Nullable Versioned<Bytes>, R> body) {
+        return transact(key, value, CacheEntryKind.COPY, load, mayBeSlow, body);
     }
 
     /**
@@ -108,6 +145,7 @@ final class EntryStore<K, V> {
     <R> R transact(
             Bytes key,
             @Nullable Bytes value,
+            CacheEntryKind kind,
             @Nullable CacheLoad load,
             boolean mayBeSlow,
             BiFunction<Transaction, @Nullable Versioned<Bytes>, R> body) {
@@ -125,15 +163,14 @@ final class EntryStore<K, V> {
         if (value == null) {
             return Calls.get(attempt);
         }
-        return Calls.get(() -> limits.writeIfRoom((long) at.length() + value.length(), attempt)
-                .orElseGet(() -> {
-                    withoutRoom.add(key);
-                    try {
-                        return attempt.get();
-                    } finally {
-                        withoutRoom.remove(key);
-                    }
-                }));
+        return Calls.get(() -> limits.writeIfRoom(at, value, kind, attempt).orElseGet(() -> {
+            withoutRoom.add(key);
+            try {
+                return attempt.get();
+            } finally {
+                withoutRoom.remove(key);
+            }
+        }));
     }
 
     boolean hasRoom(Bytes key) {

@@ -12,14 +12,15 @@ import javax.cache.event.EventType;
  * which reports only the stored bytes.
  *
  * @param type the JCache event type of the write
+ * @param mark tells evicting nodes whether the value is a copy or state. Earlier releases wrote a random number.
  * @param origin identifies the open cache instance that wrote the value
  * @param deadlineMillis the time since the epoch beyond which reads must not extend the expiry, or 0 if there is none
  * @param value the encoded value, which is empty for a removal
  */
-record Envelope(EventType type, long origin, long deadlineMillis, Bytes value) {
+record Envelope(EventType type, int mark, int origin, long deadlineMillis, Bytes value) {
     private static final byte FORMAT = 1;
     private static final byte FORMAT_WITH_DEADLINE = 2;
-    private static final int HEADER_BYTES = 2 + Long.BYTES;
+    static final int HEADER_BYTES = 2 + Long.BYTES;
     private static final List<EventType> TYPES =
             List.of(EventType.CREATED, EventType.UPDATED, EventType.REMOVED, EventType.EXPIRED);
 
@@ -28,7 +29,8 @@ record Envelope(EventType type, long origin, long deadlineMillis, Bytes value) {
         ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + (timed ? Long.BYTES : 0) + value.length())
                 .put(timed ? FORMAT_WITH_DEADLINE : FORMAT)
                 .put((byte) TYPES.indexOf(type))
-                .putLong(origin);
+                .putInt(mark)
+                .putInt(origin);
         if (timed) {
             bytes.putLong(deadlineMillis);
         }
@@ -45,7 +47,8 @@ record Envelope(EventType type, long origin, long deadlineMillis, Bytes value) {
         }
         return new Envelope(
                 TYPES.get(bytes[1]),
-                ByteBuffer.wrap(bytes).getLong(2),
+                ByteBuffer.wrap(bytes).getInt(2),
+                ByteBuffer.wrap(bytes).getInt(2 + Integer.BYTES),
                 timed ? ByteBuffer.wrap(bytes).getLong(HEADER_BYTES) : 0,
                 Bytes.copyOf(bytes, header, bytes.length - header));
     }

@@ -56,11 +56,15 @@ final class HibernateRegion<K, V> {
 
     /** Returns whether a call comes from Hibernate. With Hibernate's simple key factory, only the value shows that. */
     boolean handles(K key, @Nullable V value) {
-        return timestamps
+        boolean handled = timestamps
                 || HibernateKeys.isKey(key)
                 || locks.containsKey(key)
                 || is(value, LOCKABLE)
                 || is(value, LOCK);
+        if (handled) {
+            store.alwaysGiveWay();
+        }
+        return handled;
     }
 
     /** Reads an entry. If that fails, the result makes Hibernate read the database. */

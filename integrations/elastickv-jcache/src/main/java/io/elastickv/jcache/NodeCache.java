@@ -40,6 +40,10 @@ import org.slf4j.LoggerFactory;
 final class NodeCache<K, V> implements Cache<K, V> {
     private static final Logger LOG = LoggerFactory.getLogger(NodeCache.class);
 
+    /** The processor behind {@code @Cacheable(sync = true)}, which only caches the result of a method. */
+    private static final String SPRING_LOADER =
+            "org.springframework.cache.jcache.JCacheCache$ValueLoaderEntryProcessor";
+
     private final NodeCacheManager manager;
     private final String name;
     private final MutableConfiguration<K, V> settings;
@@ -162,7 +166,7 @@ final class NodeCache<K, V> implements Cache<K, V> {
     @Override
     public boolean putIfAbsent(K key, V value) {
         check(value);
-        return single.run(key, value, Mode.READING, draft -> draft.claim(value));
+        return single.run(key, value, Mode.READING, draft -> draft.setIf(!draft.exists(), value));
     }
 
     @Override
@@ -213,12 +217,14 @@ final class NodeCache<K, V> implements Cache<K, V> {
     @Override
     public void removeAll() {
         checkOpen();
+        store.awaitRule();
         Calls.run(bulk::removeAll);
     }
 
     @Override
     public void clear() {
         checkOpen();
+        store.awaitRule();
         Calls.run(store.loads::cancelAll);
         Calls.run(store.map::clear);
     }
@@ -227,7 +233,8 @@ final class NodeCache<K, V> implements Cache<K, V> {
     public <T> @Nullable T invoke(K key, EntryProcessor<K, V, T> processor, Object... arguments) {
         checkOpen();
         requireNonNull(processor, "processor");
-        Optional<T> result = single.runLoading(key, Mode.READING, draft -> {
+        Mode mode = processor.getClass().getName().equals(SPRING_LOADER) ? Mode.FILLING : Mode.READING;
+        Optional<T> result = single.runLoading(key, mode, draft -> {
             try {
                 return Optional.ofNullable(processor.process(draft, arguments));
             } catch (RuntimeException e) {
@@ -311,6 +318,7 @@ final class NodeCache<K, V> implements Cache<K, V> {
         settingsBean.show(false);
         listeners.values().forEach(Subscription::close);
         listeners.clear();
+        store.close();
         single.close();
         backend.close();
         manager.forget(this);

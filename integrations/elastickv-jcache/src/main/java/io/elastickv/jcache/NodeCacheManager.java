@@ -6,6 +6,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.embedded.internal.shared.CacheRoom;
 import io.elastickv.embedded.internal.shared.PendingLoads;
 import java.net.URI;
 import java.util.List;
@@ -123,6 +124,7 @@ final class NodeCacheManager implements CacheManager {
         find(name).ifPresent(NodeCache::close);
         Calls.run(loadsOf(mapOf(name))::cancelAll);
         Calls.run(mapOf(name)::clear);
+        Calls.run(() -> CacheRoom.of(node).forget(mapOf(name).name()));
     }
 
     PendingLoads<Bytes> loadsOf(DistributedMap<Bytes, Bytes> entries) {
@@ -163,7 +165,7 @@ final class NodeCacheManager implements CacheManager {
     DistributedMap<Bytes, Bytes> mapOf(String name) {
         // The vertical bar is a safe separator because a URI cannot contain one. Two different caches therefore never
         // get the same map name.
-        return node.map("jcache|" + uri + "|" + name, Codecs.bytes(), Codecs.bytes());
+        return node.map(CacheRoom.JCACHE_PREFIX + uri + "|" + name, Codecs.bytes(), Codecs.bytes());
     }
 
     void forget(NodeCache<?, ?> cache) {

@@ -6,6 +6,7 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.Versioned;
+import io.elastickv.embedded.internal.shared.CacheEntryKind;
 import io.elastickv.jcache.Draft.Intent;
 import java.util.Collection;
 import java.util.List;
@@ -37,25 +38,33 @@ import org.slf4j.LoggerFactory;
  */
 final class Operations<K, V> {
     enum Mode {
-        /** The operation counts as a hit or a miss. */
+        /** The operation counts as a hit or a miss. Its result depends on the entry, so it stores state. */
         READING,
+        /** The operation counts as a hit or a miss, and fills a missing entry with a copy. */
+        FILLING,
         /** The operation counts as neither a hit nor a miss. */
         BLIND,
         /**
          * The operation is part of {@code putAll} or {@code removeAll}, which has already called the cache writer. The
          * operation counts as neither a hit nor a miss.
          */
-        BULK
+        BULK;
+
+        CacheEntryKind stores() {
+            return this == READING ? CacheEntryKind.STATE : CacheEntryKind.COPY;
+        }
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(Operations.class);
 
     /**
      * The change that one attempt of an operation wants to make. If the change stores no value, {@code value} is empty.
-     *
-     * @param required whether the operation must fail if the value does not fit
      */
-    private record Change(Intent intent, Bytes value, boolean required) {
+    private record Change(Intent intent, Bytes value, Mode mode) {
+        CacheEntryKind kind() {
+            return intent == Intent.SET ? mode.stores() : CacheEntryKind.COPY;
+        }
+
         @Nullable
         Bytes written() {
             return intent == Intent.SET || intent == Intent.LOAD ? value : null;
@@ -118,12 +127,12 @@ final class Operations<K, V> {
         Bytes at = store.encodeKey(key);
         Bytes encoded = value == null ? null : store.encodeValue(value);
         try (var held = locks.lock(List.of(at))) {
-            return finish(store.transact(at, encoded, null, false, (transaction, found) -> {
+            return finish(store.transact(at, encoded, mode.stores(), null, false, (transaction, found) -> {
                 Draft<K, V> draft = new Draft<>(key, found, store, backend);
                 R result = operation.apply(draft);
                 Change change = draft.intent() == Intent.SET
-                        ? new Change(Intent.SET, requireNonNull(encoded), draft.isClaimed())
-                        : changeOf(draft);
+                        ? new Change(Intent.SET, requireNonNull(encoded), mode)
+                        : changeOf(draft, mode);
                 Runnable report = apply(transaction, at, found, change, null, startNanos);
                 return new Outcome<>(result, () -> {
                     countRead(mode, found, startNanos);
@@ -137,7 +146,7 @@ final class Operations<K, V> {
     void putIf(K key, V value, Predicate<Transaction> condition) {
         long startNanos = System.nanoTime();
         Bytes at = store.encodeKey(key);
-        Change change = new Change(Intent.SET, store.encodeValue(value), false);
+        Change change = new Change(Intent.SET, store.encodeValue(value), Mode.BLIND);
         try (var held = locks.lock(List.of(at))) {
             Runnable report = store.transact(
                     at,
@@ -161,11 +170,12 @@ final class Operations<K, V> {
             K key,
             Bytes at,
             @Nullable Versioned<Bytes> found,
+            Mode mode,
             Function<Draft<K, V>, R> operation,
             long startNanos) {
         Draft<K, V> draft = new Draft<>(key, found, store, backend);
         R result = operation.apply(draft);
-        return new Outcome<>(result, apply(transaction, at, found, changeOf(draft), null, startNanos));
+        return new Outcome<>(result, apply(transaction, at, found, changeOf(draft, mode), null, startNanos));
     }
 
     /**
@@ -187,7 +197,7 @@ final class Operations<K, V> {
             countRead(mode, found, startNanos);
             while (true) {
                 try (CacheLoad load = mayLoad && found == null ? new CacheLoad(store.loads, at, false) : null) {
-                    Optional<Outcome<R>> outcome = runAndStore(key, at, found, load, operation, startNanos);
+                    Optional<Outcome<R>> outcome = runAndStore(key, at, found, load, mode, operation, startNanos);
                     if (outcome.isPresent()) {
                         return finish(outcome.get());
                     }
@@ -215,13 +225,14 @@ final class Operations<K, V> {
             Bytes at,
             @Nullable Versioned<Bytes> found,
             @Nullable CacheLoad load,
+            Mode mode,
             Function<Draft<K, V>, R> operation,
             long startNanos) {
         Draft<K, V> draft = new Draft<>(key, found, store, backend);
         R result = operation.apply(draft);
         // Encoding comes first, so that the cache writer never receives a value that the codec rejects.
-        Change change = changeOf(draft);
-        if (load != null && change.intent == Intent.SET && !load.foundNodeFull()) {
+        Change change = changeOf(draft, mode);
+        if (load != null && change.intent == Intent.SET && !(mode == Mode.FILLING && load.foundNodeFull())) {
             load.checkRegistered();
         }
         if (change.intent == Intent.ACCESS) {
@@ -233,7 +244,7 @@ final class Operations<K, V> {
         if (writeThrough(draft)) {
             return Optional.of(new Outcome<>(result, storeWritten(at, change, startNanos)));
         }
-        return store.transact(at, change.written(), load, true, (transaction, current) -> {
+        return store.transact(at, change.written(), change.kind(), load, true, (transaction, current) -> {
             boolean unchanged =
                     found == null ? current == null : current != null && current.version() == found.version();
             if (unchanged && (load == null || change.intent == Intent.REMOVE || load.isValid(transaction))) {
@@ -250,7 +261,7 @@ final class Operations<K, V> {
             }
             return current == null || backend.writesThrough()
                     ? Optional.empty()
-                    : Optional.of(runInside(transaction, key, at, current, operation, startNanos));
+                    : Optional.of(runInside(transaction, key, at, current, mode, operation, startNanos));
         });
     }
 
@@ -265,6 +276,7 @@ final class Operations<K, V> {
             return store.transact(
                     key,
                     change.written(),
+                    change.kind(),
                     null,
                     false,
                     (transaction, found) -> apply(transaction, key, found, change, null, startNanos));
@@ -284,7 +296,7 @@ final class Operations<K, V> {
      */
     void storeLoaded(Bytes key, V value, boolean replace, @Nullable CacheLoad load) {
         long startNanos = System.nanoTime();
-        Change change = new Change(Intent.LOAD, store.encodeValue(value), false);
+        Change change = new Change(Intent.LOAD, store.encodeValue(value), Mode.BLIND);
         try (var held = locks.lock(List.of(key))) {
             Runnable report = store.transact(
                     key,
@@ -313,16 +325,16 @@ final class Operations<K, V> {
     }
 
     private void countRead(Mode mode, @Nullable Versioned<Bytes> found, long startNanos) {
-        if (mode == Mode.READING) {
+        if (mode == Mode.READING || mode == Mode.FILLING) {
             statistics.read(found != null, startNanos);
         }
     }
 
-    private Change changeOf(Draft<K, V> draft) {
+    private Change changeOf(Draft<K, V> draft, Mode mode) {
         Intent intent = draft.intent();
         boolean storesValue = intent == Intent.SET || intent == Intent.LOAD;
         Bytes value = storesValue ? store.encodeValue(requireNonNull(draft.getValue())) : Bytes.empty();
-        return new Change(intent, value, draft.isClaimed());
+        return new Change(intent, value, mode);
     }
 
     KeyLocks.Held lock(Collection<? extends K> keys) {
@@ -386,12 +398,18 @@ final class Operations<K, V> {
             }
             return Operations::reportNothing;
         }
+        boolean state = change.kind() == CacheEntryKind.STATE || store.keeps(found);
         if (!store.hasRoom(key)) {
-            store.discard(transaction, key);
-            return change.required ? this::reportNoRoom : Operations::reportNothing;
+            boolean fillsGap = found == null && (!fromApplication || change.mode == Mode.FILLING);
+            boolean refused = state && !fillsGap;
+            // A refused write changes nothing, unless the cache writer has already made the old value outdated.
+            if (!refused || backend.writesThrough()) {
+                store.discard(transaction, key);
+            }
+            return refused ? this::reportNoRoom : Operations::reportNothing;
         }
         EventType type = found == null ? EventType.CREATED : EventType.UPDATED;
-        Bytes stored = store.wrap(type, change.value);
+        Bytes stored = store.wrap(type, change.value, state);
         if (load != null) {
             load.end(transaction);
         }

@@ -189,13 +189,13 @@ final class Subscription<K, V> {
         EventType type = envelope.type();
         boolean gone = type == EventType.REMOVED || type == EventType.EXPIRED;
         Bytes old = needsOld && !gone ? known.put(key, stored) : known.remove(key);
-        boolean told = synchronous && envelope.origin() == store.origin && type != EventType.EXPIRED;
+        boolean told = synchronous && envelope.origin() == (int) store.origin && type != EventType.EXPIRED;
         // While "resetting" is true, the watch on the map is listing the existing entries. Those entries are not
         // changes, so the JCache listener is normally not notified of them. If the cluster was unavailable when the
         // listener was registered, the watch starts late. Writes made before that start appear only in the watch's
         // initial list of entries. After a late start, therefore, notify the listener of each listed entry that this
         // cache instance wrote.
-        boolean isEvent = !resetting || (startsLate && envelope.origin() == store.origin);
+        boolean isEvent = !resetting || (startsLate && envelope.origin() == (int) store.origin);
         if (isEvent && !told) {
             deliver(type, key, gone ? old : stored, type == EventType.CREATED ? null : old);
         }

@@ -101,7 +101,8 @@ class CacheLimitsIT {
 
     @Test
     void anInvalidPropertyIsNamed() {
-        for (String setting : List.of("time-to-live=soon", "max-size=0", "caches.a.b.ttl=1h", "caches.a=1")) {
+        for (String setting :
+                List.of("time-to-live=soon", "max-size=0", "evictable=maybe", "caches.a.b.ttl=1h", "caches.a=1")) {
             assertThatThrownBy(() -> manager(setting))
                     .isInstanceOf(CacheException.class)
                     .hasMessageContaining("elastickv.jcache." + setting.split("=", 2)[0]);

@@ -22,6 +22,7 @@ import javax.cache.event.CacheEntryRemovedListener;
 import javax.cache.integration.CacheLoader;
 import javax.cache.integration.CacheWriter;
 import org.junit.jupiter.api.Test;
+import org.springframework.cache.jcache.JCacheCache;
 
 class JCacheOnFullNodeIT {
     private static final String KEPT = ".default-update-timestamps-region";
@@ -71,11 +72,9 @@ class JCacheOnFullNodeIT {
 
                 // Spring's adapter loads a missing value in an entry processor.
                 var computed = manager.createCache("computed", new MutableConfiguration<Integer, String>());
-                assertThat(computed.<String>invoke(0, (entry, none) -> {
-                            entry.setValue("v");
-                            return entry.getValue();
-                        }))
-                        .isEqualTo("v");
+                var spring = new JCacheCache(manager.getCache("computed"));
+                assertThat(spring.get(0, () -> "v")).isEqualTo("v");
+                assertThatThrownBy(() -> spring.putIfAbsent(0, "v")).hasCauseInstanceOf(OverloadedException.class);
                 computed.put(1, "v");
                 // A result of true would tell every caller that it was the first.
                 for (var cache : List.of(computed, through)) {

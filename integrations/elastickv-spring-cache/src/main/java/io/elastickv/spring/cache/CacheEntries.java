@@ -13,13 +13,18 @@ import io.elastickv.api.ElastickvException;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyValueStore;
 import io.elastickv.api.Limits;
+import io.elastickv.api.MultiGetResult;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.Versioned;
+import io.elastickv.api.VersionedValue;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.IdleExpiry;
+import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.embedded.internal.shared.PendingLoads;
 import io.elastickv.embedded.internal.shared.PendingLoads.Marker;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -54,6 +59,7 @@ final class CacheEntries implements BackgroundWrites.Target {
 
     private static final Log LOG = LogFactory.getLog(CacheEntries.class);
 
+    private final ElastickvNode node;
     private final String name;
     private final CacheSettings settings;
     private final Codec<Optional<Object>> codec;
@@ -66,6 +72,7 @@ final class CacheEntries implements BackgroundWrites.Target {
     private final RareWarning unreadable;
 
     CacheEntries(ElastickvNode node, String name, CacheSettings settings, CacheCounters counters) {
+        this.node = node;
         this.name = name;
         this.settings = settings;
         this.codec = settings.valueCodec();
@@ -153,11 +160,27 @@ final class CacheEntries implements BackgroundWrites.Target {
         return found;
     }
 
-    /** Stores a value. If there is no room for the value, removes the previous value, which is now outdated. */
+    /**
+     * Stores a value. If there is no room for a copy, removes the previous value, which is now outdated. An entry that
+     * is state remains state.
+     *
+     * @throws OverloadedException if there is no memory for state
+     */
     void put(String key, Bytes value) {
-        markers.cancel(key);
+        Bytes marker = markers.markerOf(key);
+        MultiGetResult before = store.getAll(List.of(marker, map.storeKey(key)));
+        if (before.values().containsKey(marker)) {
+            store.delete(marker);
+        }
+        Bytes old = valueIn(before, key);
+        if (memory.keeps(old)) {
+            Bytes state = asState(value);
+            memory.writeIfRoom(key, state, old, () -> map.put(key, state)).orElseThrow(this::noRoom);
+            counters.puts.increment();
+            return;
+        }
         try {
-            if (memory.writeIfRoom(key, value, () -> map.put(key, value)).isPresent()) {
+            if (memory.writeIfRoom(key, value, old, () -> map.put(key, value)).isPresent()) {
                 counters.puts.increment();
                 return;
             }
@@ -165,38 +188,69 @@ final class CacheEntries implements BackgroundWrites.Target {
             memory.refused(e);
         }
         counters.skippedPuts.increment();
-        if (map.containsKey(key)) {
-            map.remove(key);
+        VersionedValue outdated = before.values().get(map.storeKey(key));
+        if (outdated != null) {
+            // A value that was written in the meantime is not outdated, and may be state.
+            store.delete(map.storeKey(key), Condition.versionIs(outdated.version()));
         }
     }
 
     @Override
     public CompletableFuture<?> putAsync(String key, Bytes value) {
-        return markers.cancelAsync(key)
-                .thenCompose(any ->
-                        memory.writeIfRoomAsync(key, value, () -> map.async().put(key, value)))
+        Bytes marker = markers.markerOf(key);
+        return store.async()
+                .getAll(List.of(marker, map.storeKey(key)))
+                .thenCompose(before -> before.values().containsKey(marker)
+                        ? store.async().delete(marker).thenApply(any -> before)
+                        : completedFuture(before))
+                .thenCompose(before -> {
+                    Bytes old = valueIn(before, key);
+                    Bytes marked = memory.keeps(old) ? asState(value) : value;
+                    return memory.writeIfRoomAsync(
+                            key, marked, old, () -> map.async().put(key, marked));
+                })
                 .thenApply(Optional::isPresent)
                 .exceptionally(this::refused)
                 .thenCompose(stored ->
                         count(stored) ? completedFuture(true) : map.async().remove(key));
     }
 
+    private @Nullable Bytes valueIn(MultiGetResult read, String key) {
+        VersionedValue found = read.values().get(map.storeKey(key));
+        return found == null ? null : found.value();
+    }
+
+    /** Marks a value as state, unless the cluster may have a node of release 0.1.0, which cannot read the mark. */
+    private Bytes asState(Bytes value) {
+        boolean tooOld = NodeInternals.find(node)
+                .filter(it -> it.isActive(ClusterFeature.SERVICE_COMMANDS) && !it.isActive(ClusterFeature.HIDDEN_KEYS))
+                .isPresent();
+        return tooOld ? value : NullableCodec.asState(value);
+    }
+
     /**
-     * Stores a value if the entry still has the given version.
+     * Stores a value as state if the entry still has the given version.
      *
      * @throws OverloadedException if there is no memory for the value. The write is not skipped silently, because the
      *     caller relies on the value being stored.
      */
     boolean replace(String key, long version, Bytes value) {
-        Optional<Boolean> replaced = memory.writeIfRoom(key, value, () -> map.compareAndSet(key, version, value));
-        if (replaced.isEmpty()) {
-            counters.skippedPuts.increment();
-            throw new OverloadedException(
-                    "The cache " + name + " has no room for the value. Raise the cache's limit in bytes, or add memory"
-                            + " to the cluster.",
-                    Duration.ofSeconds(1));
-        }
-        return replaced.get() && count(true);
+        Bytes state = asState(value);
+        return memory.writeIfRoom(key, state, null, () -> map.compareAndSet(key, version, state))
+                        .orElseThrow(this::noRoom)
+                && count(true);
+    }
+
+    private OverloadedException noRoom() {
+        counters.skippedPuts.increment();
+        return new OverloadedException(
+                "The cache " + name + " has no room for the value. Raise the cache's limit in bytes, or add memory"
+                        + " to the cluster.",
+                Duration.ofSeconds(1));
+    }
+
+    void close() {
+        memory.close();
     }
 
     boolean remove(String key) {
@@ -248,7 +302,7 @@ final class CacheEntries implements BackgroundWrites.Target {
             try {
                 Marker begun = marker.get();
                 stored = countCommit(
-                        memory.writeIfRoom(key, encoded, () -> storeLoaded(key, begun, before.version, encoded)));
+                        memory.writeIfRoom(key, encoded, null, () -> storeLoaded(key, begun, before.version, encoded)));
             } catch (OverloadedException e) {
                 stored = count(refused(e));
             }
@@ -293,7 +347,7 @@ final class CacheEntries implements BackgroundWrites.Target {
     private CompletableFuture<Optional<Object>> commitAsync(
             String key, Marker marker, long version, Optional<Object> value) {
         Bytes encoded = encode(value.orElse(null));
-        return memory.writeIfRoomAsync(key, encoded, () -> storeLoadedAsync(key, marker, version, encoded))
+        return memory.writeIfRoomAsync(key, encoded, null, () -> storeLoadedAsync(key, marker, version, encoded))
                 .thenApply(this::countCommit)
                 .exceptionally(failure -> count(refused(failure)))
                 .thenCompose(stored -> stored

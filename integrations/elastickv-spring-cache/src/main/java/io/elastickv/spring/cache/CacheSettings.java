@@ -42,6 +42,7 @@ public final class CacheSettings {
         @Nullable
         NearCacheOptions nearCache;
 
+        Optional<Boolean> evictable = Optional.empty();
         long maxSize = UNBOUNDED;
         long maxBytes = UNBOUNDED;
         Duration maxLoadWait = Duration.ofSeconds(30);
@@ -153,6 +154,17 @@ public final class CacheSettings {
     }
 
     /**
+     * Returns settings under which all entries or none are evicted when a node is short of memory. By default, all
+     * entries are evicted except those that {@code putIfAbsent} has created. Expiry and size limits apply in any case.
+     *
+     * @param evictable true to evict all entries, or false to evict none and to fail a put on a full node
+     * @return the new settings
+     */
+    public CacheSettings withEvictable(boolean evictable) {
+        return with(changed -> changed.evictable = Optional.of(evictable));
+    }
+
+    /**
      * Returns settings that limit how long a call with {@code sync = true} waits for another caller's load of the same
      * key. After that time, one waiting caller on each node runs its own loader. The default is 30 seconds.
      *
@@ -246,6 +258,10 @@ public final class CacheSettings {
 
     Optional<NearCacheOptions> nearCache() {
         return Optional.ofNullable(options.nearCache);
+    }
+
+    Optional<Boolean> evictable() {
+        return options.evictable;
     }
 
     boolean allowsNullValues() {

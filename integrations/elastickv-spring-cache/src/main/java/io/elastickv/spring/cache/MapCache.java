@@ -208,6 +208,7 @@ final class MapCache implements Cache {
     /** Waits for the background writes until the deadline, which is a value of {@link System#nanoTime}. */
     void close(long deadlineNanos) {
         writes.close(deadlineNanos);
+        entries.close();
         if (near != null) {
             near.close();
         }

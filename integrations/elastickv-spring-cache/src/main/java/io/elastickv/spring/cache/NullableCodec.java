@@ -3,6 +3,7 @@ package io.elastickv.spring.cache;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.UnsafeBytes;
+import io.elastickv.embedded.internal.shared.CacheEntryKind;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -12,7 +13,8 @@ import java.util.OptionalLong;
  * the value codec may produce any sequence.
  *
  * <p>If a cache has both a time to live and a time to idle, each entry has a prefix that says when its time to live
- * ends. The prefix is the byte 2, followed by that time as eight bytes, in milliseconds since the epoch.
+ * ends. The prefix is the byte 2, followed by that time as eight bytes, in milliseconds since the epoch. An entry that
+ * is state always has the prefix, with the highest bit set.
  */
 record NullableCodec(Codec<Object> values) implements Codec<Optional<Object>> {
     private static final byte NULL = 0;
@@ -28,9 +30,18 @@ record NullableCodec(Codec<Object> values) implements Codec<Optional<Object>> {
                 .array());
     }
 
+    /** Marks an entry as state, which a node that is short of memory spares. */
+    static Bytes asState(Bytes entry) {
+        OptionalLong deadline = deadlineOf(entry);
+        int start = deadline.isPresent() ? DEADLINE_BYTES : 0;
+        return withDeadline(
+                Bytes.copyOf(UnsafeBytes.array(entry), start, entry.length() - start),
+                deadline.orElse(0) | CacheEntryKind.SPRING_STATE);
+    }
+
     static OptionalLong deadlineOf(Bytes entry) {
         return entry.length() > DEADLINE_BYTES && entry.byteAt(0) == DEADLINE
-                ? OptionalLong.of(ByteBuffer.wrap(UnsafeBytes.array(entry)).getLong(1))
+                ? OptionalLong.of(ByteBuffer.wrap(UnsafeBytes.array(entry)).getLong(1) & ~CacheEntryKind.SPRING_STATE)
                 : OptionalLong.empty();
     }
 

@@ -2,6 +2,7 @@ package io.elastickv.spring.cache;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Bytes;
@@ -51,6 +52,9 @@ class CacheLimitsIT {
     void emptyTheNode() {
         managers.forEach(ElastickvCacheManager::close);
         node.store().clear();
+        await().atMost(Duration.ofSeconds(60))
+                .ignoreExceptionsInstanceOf(OverloadedException.class)
+                .until(() -> stored().put("probe", Bytes.empty()) > 0);
     }
 
     @AfterAll
@@ -143,6 +147,29 @@ class CacheLimitsIT {
     }
 
     @Test
+    void claimedKeysSurviveAFloodOfTheirCache() {
+        Cache cache = cache(DEFAULTS);
+        IntStream.range(0, 10)
+                .forEach(key -> assertThat(cache.putIfAbsent(key, "pending")).isNull());
+        IntStream.range(0, 5).forEach(key -> cache.put(key, "done"));
+        IntStream.range(10, 200).forEach(key -> cache.put(key, LARGE));
+
+        assertThat(IntStream.range(0, 10))
+                .allSatisfy(key -> assertThat(cache.get(key, String.class)).isEqualTo(key < 5 ? "done" : "pending"));
+    }
+
+    @Test
+    void aCacheWithoutEvictionRefusesAPutOnAFullNode() {
+        Cache cache = cache(DEFAULTS.withEvictable(false));
+        IntStream.range(0, 20).forEach(key -> cache.put(key, LARGE));
+        Ballast.fill(cluster);
+
+        assertThatThrownBy(() -> cache.put(0, new byte[200_000])).isInstanceOf(OverloadedException.class);
+        assertThat(cache.get("k", () -> "loaded")).isEqualTo("loaded");
+        assertThat(stored().size()).isEqualTo(20);
+    }
+
+    @Test
     void aFullNodeServesLoadsAndDropsOutdatedValues() {
         Cache cache = cache(DEFAULTS);
         cache.put("k", "old");
@@ -154,9 +181,5 @@ class CacheLimitsIT {
         assertThat(cache.get("k", () -> "loaded")).isEqualTo("loaded");
         assertThat(cache.retrieve("k", () -> completedFuture("loaded")).join()).isEqualTo("loaded");
         assertThat(managers.get(0).statistics(name).skippedPuts()).isEqualTo(3);
-        node.store().clear();
-        await().atMost(Duration.ofSeconds(60))
-                .ignoreExceptionsInstanceOf(OverloadedException.class)
-                .until(() -> stored().put("probe", Bytes.empty()) > 0);
     }
 }

@@ -9,8 +9,11 @@ import java.util.function.Supplier;
 
 /** The service of a node that keeps caches from displacing other data (ADR 0090). Implementations are thread-safe. */
 public interface CacheRoom {
+    /** The prefix of the names of the maps that hold JCache caches. */
+    String JCACHE_PREFIX = "jcache|";
+
     /** The prefixes of the names of the maps that hold caches. */
-    List<String> PREFIXES = List.of("jcache|", "spring.cache.");
+    List<String> PREFIXES = List.of(JCACHE_PREFIX, "spring.cache.");
 
     /** The service of a node that Elastickv did not create, which permits every write. */
     CacheRoom UNAVAILABLE = new CacheRoom() {};
@@ -32,13 +35,36 @@ public interface CacheRoom {
     }
 
     /**
-     * Returns whether a map gives way to other data. Without its timestamps, Hibernate would trust outdated queries.
+     * Returns whether a map may give way to other data. Without its timestamps, Hibernate would trust outdated queries.
      */
     static boolean isCache(String map) {
         return PREFIXES.stream().anyMatch(map::startsWith)
                 && !map.endsWith("default-update-timestamps-region")
                 && !map.endsWith("org.hibernate.cache.spi.TimestampsRegion")
                 && !map.endsWith("org.hibernate.cache.spi.UpdateTimestampsCache");
+    }
+
+    /**
+     * Announces a cache to the nodes that evict. Neither blocks nor throws.
+     *
+     * @param evictable whether all entries or none give way, or empty if the application has not said so
+     */
+    default OpenCache open(String map, Optional<Boolean> evictable) {
+        return () -> evictable.orElse(true) ? CacheRule.DEFAULT : CacheRule.OFF;
+    }
+
+    /** Removes the stored rule of a destroyed cache. */
+    default void forget(String map) {}
+
+    /**
+     * Returns whether a write that has found no room should be tried nevertheless. This keeps a quiet cache intact
+     * while the traffic of another cache uses up the room.
+     *
+     * @param bytes the length of the entry
+     * @param replacedBytes the length of the entry that the write replaces, or 0
+     */
+    default boolean fitsReserve(String map, long bytes, long replacedBytes) {
+        return false;
     }
 
     /** Records a read of a store key, whether the key was found or not. */

@@ -123,6 +123,12 @@ public enum ClusterFeature {
     /** Read leases on every replica. Two nodes that support the version use them even before its activation. */
     READ_LEASES(5),
 
+    /** Nodes that evict JCache entries when memory is short. */
+    EVICTED_JCACHE(5),
+
+    /** All nodes mark their cache entries and spare state. Older nodes can read the marks, but ignore them. */
+    MARKED_CACHE_ENTRIES(6),
+
     /** A follower commits the writes of its own node before the leader does. */
     FOLLOWER_COMMITS(5),
 

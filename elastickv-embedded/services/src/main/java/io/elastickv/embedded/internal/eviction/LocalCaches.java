@@ -14,12 +14,14 @@ import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.shard.CacheSample;
 import io.elastickv.embedded.internal.shard.EvictionSample.Candidate;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
+import io.elastickv.embedded.internal.shared.CacheRule;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
@@ -45,6 +47,7 @@ public final class LocalCaches {
     private static final int REUSE_FACTOR = 20;
 
     private final Store store;
+    private final StoredRules rules;
     private final KeyUses uses;
     private final Executor readers;
     private final Supplier<List<ShardStateMachine>> replicas;
@@ -55,7 +58,15 @@ public final class LocalCaches {
     private @Nullable MemoryLevel level;
 
     @GuardedBy("this")
+    private final RandomGenerator probes = new SplittableRandom(0);
+
+    /** The evictable part of each cache. */
+    @GuardedBy("this")
     private List<Item> sizes = List.of();
+
+    /** The size of the caches whose rules are unknown. They cannot shrink, but limit the room for cache writes. */
+    @GuardedBy("this")
+    private long unclassifiedBytes;
 
     @GuardedBy("this")
     private long sizesExpireNanos;
@@ -69,6 +80,7 @@ public final class LocalCaches {
             Supplier<List<ShardStateMachine>> replicas,
             Supplier<Optional<MemoryInfo>> memory) {
         this.store = store.direct();
+        this.rules = new StoredRules(store);
         this.uses = uses;
         this.readers = readers;
         this.replicas = replicas;
@@ -82,9 +94,12 @@ public final class LocalCaches {
                         "measuring the room for caches"));
     }
 
-    private long roomBytes() {
+    private synchronized long roomBytes() {
         MemoryLevel now = measure();
-        return now == null ? MemoryLevel.UNLIMITED : now.roomBytes(now.isShort() ? memoryOf(sizes()) : 0);
+        if (now == null) {
+            return MemoryLevel.UNLIMITED;
+        }
+        return now.roomBytes(now.isShort() ? excessOf(now, sizes(now)) + unclassifiedBytes : 0);
     }
 
     private synchronized @Nullable MemoryLevel measure() {
@@ -93,13 +108,28 @@ public final class LocalCaches {
         return level;
     }
 
-    private synchronized List<Item> sizes() {
+    private synchronized List<Item> sizes(MemoryLevel now) {
         long beganNanos = store.nanoTime();
         if (beganNanos - sizesExpireNanos >= 0) {
             sizes = CacheSample.measure(replicas.get());
+            unclassifiedBytes = 0;
+            rules.forgetOld();
+            if (memoryOf(sizes) > now.negligibleBytes()) {
+                sizes = sizes.stream().map(this::evictablePart).toList();
+            }
             sizesExpireNanos = beganNanos + REUSE_FACTOR * (store.nanoTime() - beganNanos);
         }
         return sizes;
+    }
+
+    private synchronized Item evictablePart(Item cache) {
+        CacheRule rule = ruleOf(cache);
+        unclassifiedBytes += rule == null ? CacheSample.memoryOf(cache) : 0;
+        return CacheSample.evictablePart(replicas.get(), cache, rule == null ? CacheRule.OFF : rule, probes);
+    }
+
+    private @Nullable CacheRule ruleOf(Item cache) {
+        return rules.of(ReservedKeys.mapName(cache.id()));
     }
 
     /** Keeps the reused sizes from causing further evictions from a cache that has shrunk enough. */
@@ -115,22 +145,25 @@ public final class LocalCaches {
         return caches.stream().mapToLong(CacheSample::memoryOf).sum();
     }
 
+    private static long largestOf(List<Item> caches) {
+        return caches.stream().mapToLong(CacheSample::memoryOf).max().orElse(0);
+    }
+
+    private static long excessOf(MemoryLevel now, List<Item> caches) {
+        return now.excessBytes(largestOf(caches), memoryOf(caches));
+    }
+
     /** Evicts from the largest caches if memory is short, and returns the victims. */
     CompletableFuture<List<Candidate>> shrink(RandomGenerator random) {
         MemoryLevel now = measure();
-        List<Item> caches = now != null && now.isShort() ? sizes() : List.of();
-        if (now == null || memoryOf(caches) <= now.negligibleBytes()) {
+        List<Item> caches = now != null && now.isShort() ? sizes(now) : List.of();
+        if (now == null || excessOf(now, caches) <= 0) {
             return CompletableFuture.completedFuture(List.of());
         }
-        if (warnings.tryAcquire(store.nanoTime())) {
-            LOG.warn(
-                    "The caches are shrinking, because node {} has used 70 % of its memory for data. Limit the size of"
-                            + " the caches, or add memory to the cluster.",
-                    now.info().node());
-        }
-        long largest = caches.stream().mapToLong(CacheSample::memoryOf).max().orElse(0);
+        long largest = largestOf(caches);
+        double spared = Math.max(LARGE * largest, largest > now.smallBytes() ? (double) now.smallBytes() : 0);
         List<Item> large = caches.stream()
-                .filter(cache -> CacheSample.memoryOf(cache) >= LARGE * largest)
+                .filter(cache -> CacheSample.memoryOf(cache) > spared)
                 .toList();
         double entries = Math.max(1, large.stream().mapToLong(Item::entries).sum());
         double wanted = STEP * now.capacityBytes() * entries / memoryOf(large);
@@ -139,7 +172,22 @@ public final class LocalCaches {
                 Math.min(EvictionRounds.MAX_SAMPLE, EvictionRounds.SAMPLED_PER_VICTIM * wanted));
         List<Candidate> sample = new ArrayList<>();
         for (ShardStateMachine replica : replicas.get()) {
-            large.forEach(cache -> sample.addAll(CacheSample.take(replica, cache.id(), size / entries, random)));
+            for (Item cache : large) {
+                CacheRule rule = ruleOf(cache);
+                if (rule != null && !rule.evictsNone()) {
+                    sample.addAll(
+                            CacheSample.evictable(CacheSample.take(replica, cache.id(), size / entries, random), rule));
+                }
+            }
+        }
+        if (sample.isEmpty()) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        if (warnings.tryAcquire(store.nanoTime())) {
+            LOG.warn(
+                    "The caches are shrinking, because node {} has used 70 % of its memory for data. Limit the size of"
+                            + " the caches, or add memory to the cluster.",
+                    now.info().node());
         }
         int count = Math.max(1, Math.min((int) wanted, sample.size() / EvictionRounds.SAMPLED_PER_VICTIM));
         return uses.of(sample.stream().map(Candidate::key).toList(), (double) count / sample.size(), random)

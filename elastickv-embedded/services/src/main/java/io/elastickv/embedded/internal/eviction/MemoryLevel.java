@@ -17,6 +17,11 @@ record MemoryLevel(MemoryInfo info, long reusableBytes) {
     private static final double SKIP_AT = 0.8;
     private static final double NEGLIGIBLE = 0.02;
     private static final double SKIP_NEGLIGIBLE_AT = 0.95;
+    private static final double SMALL = 0.05;
+    private static final double ALL_SMALL = 0.1;
+
+    /** Cache writes stop below this level, so only other data can make the small caches shrink. */
+    private static final double SHRINK_SMALL_AT = 0.97;
 
     /** An off-heap node stores this share of its limit even if the application has used up all other memory. */
     private static final double LEAST_OFF_HEAP_SHARE = 0.05;
@@ -48,11 +53,23 @@ record MemoryLevel(MemoryInfo info, long reusableBytes) {
         return (long) (NEGLIGIBLE * capacityBytes());
     }
 
-    /** Returns how many more bytes caches may store, if they now use {@code cacheBytes}. */
-    long roomBytes(long cacheBytes) {
-        // Small caches may outgrow the negligible size, so that eviction continues to replace their entries.
+    /** Returns the size up to which a cache keeps its entries while a larger cache can give way. */
+    long smallBytes() {
+        return (long) (SMALL * capacityBytes());
+    }
+
+    /** Returns by how much the caches exceed what a node that is short of memory leaves them. May be negative. */
+    long excessBytes(long largestCacheBytes, long allCacheBytes) {
+        return info.storedBytes() >= SHRINK_SMALL_AT * capacityBytes()
+                ? allCacheBytes - negligibleBytes()
+                : Math.max(largestCacheBytes - smallBytes(), allCacheBytes - (long) (ALL_SMALL * capacityBytes()));
+    }
+
+    /** Returns how many more bytes caches may store, given their {@link #excessBytes}. */
+    long roomBytes(long excessBytes) {
+        // Small caches may outgrow their allowance, so that eviction continues to replace their entries.
         double ifSmall = Math.min(
-                SKIP_NEGLIGIBLE_AT * capacityBytes() - info.storedBytes(), 2.0 * negligibleBytes() - cacheBytes);
+                SKIP_NEGLIGIBLE_AT * capacityBytes() - info.storedBytes(), (double) negligibleBytes() - excessBytes);
         return (long) Math.max(0, Math.max(SKIP_AT * capacityBytes() - info.storedBytes(), ifSmall));
     }
 }

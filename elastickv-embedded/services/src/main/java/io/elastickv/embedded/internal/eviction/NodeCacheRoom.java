@@ -5,7 +5,10 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.inventory.Inventory;
 import io.elastickv.embedded.internal.shared.CacheRoom;
+import io.elastickv.embedded.internal.shared.CacheRule;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.JdkTimer;
+import io.elastickv.embedded.internal.shared.OpenCache;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -25,6 +28,29 @@ public final class NodeCacheRoom implements CacheRoom {
         this.uses = uses;
         this.bounds = bounds;
         this.credit = new WriteCredit(store.scheduler(), new RoomSurvey(store, peers, inventory, bounds)::run);
+    }
+
+    @Override
+    public OpenCache open(String map, Optional<Boolean> evictable) {
+        return CacheRoom.isCache(map)
+                ? RuleKeeper.start(
+                        store,
+                        map,
+                        evictable.map(on -> on ? CacheRule.ON : CacheRule.OFF).orElse(null))
+                : () -> CacheRule.OFF;
+    }
+
+    @Override
+    public void forget(String map) {
+        if (store.isActive(ClusterFeature.HIDDEN_KEYS)) {
+            store.blocking().delete(StoredRules.keyOf(map));
+        }
+    }
+
+    @Override
+    public boolean fitsReserve(String map, long bytes, long replacedBytes) {
+        long growth = replacedBytes == 0 ? bytes + ENTRY_OVERHEAD_BYTES : bytes - replacedBytes;
+        return growth <= 0 || credit.takeReserve(map, growth);
     }
 
     @Override

@@ -6,6 +6,8 @@ import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.inventory.Inventory;
+import io.elastickv.embedded.internal.shared.CacheRoom;
+import io.elastickv.embedded.internal.shared.CacheRule;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,17 +32,20 @@ final class RoomSurvey {
     private final EvictionPeers peers;
     private final Inventory inventory;
     private final SizeBounds bounds;
+    private final StoredRules rules;
     private final Map<String, Long> rooms = new ConcurrentHashMap<>();
     private final Map<String, MemoryLevel> olderNodes = new ConcurrentHashMap<>();
     private final AtomicBoolean shrinking = new AtomicBoolean();
     private final AtomicBoolean polling = new AtomicBoolean();
     private volatile boolean negligible = true;
+    private volatile boolean lacksRule;
 
     RoomSurvey(Store store, EvictionPeers peers, Inventory inventory, SizeBounds bounds) {
         this.store = store.direct();
         this.peers = peers;
         this.inventory = inventory;
         this.bounds = bounds;
+        this.rules = new StoredRules(store);
     }
 
     /** Returns the room. For a node that does not answer in time, its last answer counts. */
@@ -81,13 +86,25 @@ final class RoomSurvey {
             });
         }
         if (level.isShort() && shrinking.compareAndSet(false, true)) {
+            lacksRule = false;
             Futures.ignore(
-                    bounds.shrinkLargestCache(level.negligibleBytes()).whenComplete((shrunk, failure) -> {
-                        negligible = failure == null && !shrunk;
-                        shrinking.set(false);
-                    }),
+                    bounds.shrinkLargestCache(level.negligibleBytes(), this::givesWayOnOlderNode)
+                            .whenComplete((shrunk, failure) -> {
+                                negligible = failure == null && !shrunk && !lacksRule;
+                                shrinking.set(false);
+                            }),
                     "shrinking a cache");
         }
-        return level.roomBytes(negligible ? 0 : level.capacityBytes());
+        return level.roomBytes(negligible ? -level.negligibleBytes() : level.capacityBytes());
+    }
+
+    /** A writer cannot spare single entries. The older release evicts all entries of Spring caches anyway. */
+    private boolean givesWayOnOlderNode(String map) {
+        CacheRule rule = rules.of(map);
+        if (rule == null) {
+            lacksRule = true;
+            return false;
+        }
+        return map.startsWith(CacheRoom.JCACHE_PREFIX) ? rule.evictsAll() : !rule.evictsNone();
     }
 }

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 
 /**
  * Holds this node's {@link SizeKeeper}s, each of which enforces the maximum size of one named map. All objects that
@@ -78,13 +79,13 @@ public final class SizeBounds {
     }
 
     /** Evicts a tenth of the largest cache, unless the caches together have less than {@code leastBytes}. */
-    CompletableFuture<Boolean> shrinkLargestCache(long leastBytes) {
+    CompletableFuture<Boolean> shrinkLargestCache(long leastBytes, Predicate<String> givesWay) {
         return Futures.all(CacheRoom.PREFIXES.stream()
                         .map(prefix -> Inventory.firstMaps(store, ReservedKeys.beforeMaps(prefix))))
                 .thenCompose(pages -> {
                     Map<String, InventoryAnswer.Item> caches = new TreeMap<>();
                     pages.forEach(caches::putAll);
-                    caches.keySet().removeIf(name -> !CacheRoom.isCache(name));
+                    caches.keySet().removeIf(name -> !CacheRoom.isCache(name) || !givesWay.test(name));
                     if (caches.values().stream()
                                     .mapToLong(CacheSample::memoryOf)
                                     .sum()

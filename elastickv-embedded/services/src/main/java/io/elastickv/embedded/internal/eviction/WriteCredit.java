@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.eviction;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.Scheduler;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +23,11 @@ final class WriteCredit {
 
     private static final long MIN_REFUSAL_NANOS = 20_000_000L;
 
+    /** The bytes that this node may add to caches during one shortage. */
+    private static final long RESERVE_BYTES = 128 << 10;
+
+    private static final long RESERVE_BYTES_PER_CACHE = RESERVE_BYTES / 4;
+
     private final Scheduler scheduler;
     private final Supplier<CompletableFuture<RoomSurvey.Room>> survey;
 
@@ -30,6 +36,9 @@ final class WriteCredit {
 
     @GuardedBy("this")
     private RoomSurvey.Room room = RoomSurvey.Room.UNKNOWN;
+
+    @GuardedBy("this")
+    private final Map<String, Long> reserveUsed = new HashMap<>();
 
     @GuardedBy("this")
     private long spent;
@@ -73,6 +82,17 @@ final class WriteCredit {
         Runnable cancel = scheduler.after(MAX_WAIT_NANOS, () -> endWait(admitted));
         surveyIfDue();
         return admitted.whenComplete((result, failure) -> cancel.run());
+    }
+
+    /** Returns whether a cache may grow without credit. A busy cache soon exhausts its part of the reserve. */
+    synchronized boolean takeReserve(String map, long bytes) {
+        long used = reserveUsed.getOrDefault(map, 0L) + bytes;
+        boolean fits = used <= RESERVE_BYTES_PER_CACHE
+                && reserveUsed.values().stream().mapToLong(Long::longValue).sum() + bytes <= RESERVE_BYTES;
+        if (fits) {
+            reserveUsed.put(map, used);
+        }
+        return fits;
     }
 
     void ended(long bytes) {
@@ -139,6 +159,9 @@ final class WriteCredit {
             RoomSurvey.Room found, long written, long beganNanos) {
         surveying = false;
         room = found;
+        if (room.bytes() >= RESERVE_BYTES) {
+            reserveUsed.clear();
+        }
         spent -= written;
         surveyedNanos = scheduler.nanoTime();
         refusalNanos = Math.max(MIN_REFUSAL_NANOS, 4 * (surveyedNanos - beganNanos));

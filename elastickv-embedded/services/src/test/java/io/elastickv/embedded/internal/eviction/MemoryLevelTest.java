@@ -39,11 +39,21 @@ class MemoryLevelTest {
     }
 
     @Test
+    void smallCachesShrinkOnlyIfTheyAreManyOrTheNodeIsAlmostFull() {
+        offHeapCapacity(950, 950);
+        assertThat(level.excessBytes(50, 100)).isZero();
+        assertThat(level.excessBytes(60, 60)).isEqualTo(10);
+        assertThat(level.excessBytes(10, 130)).isEqualTo(30);
+        offHeapCapacity(980, 980);
+        assertThat(level.excessBytes(10, 50)).isEqualTo(30);
+    }
+
+    @Test
     void onlySmallCachesHaveRoomAboveEightyPercent() {
         offHeapCapacity(850, 850);
         assertThat(level.roomBytes(100)).isZero();
-        assertThat(level.roomBytes(10)).isEqualTo(30);
+        assertThat(level.roomBytes(-10)).isEqualTo(30);
         offHeapCapacity(950, 950);
-        assertThat(level.roomBytes(10)).isZero();
+        assertThat(level.roomBytes(-10)).isZero();
     }
 }

@@ -1,10 +1,13 @@
 package io.elastickv.embedded.internal.shard;
 
+import io.elastickv.api.Bytes;
 import io.elastickv.embedded.internal.command.field.ScanPosition;
 import io.elastickv.embedded.internal.command.query.InventoryAnswer.Item;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.shard.EvictionSample.Candidate;
+import io.elastickv.embedded.internal.shared.CacheEntryKind;
 import io.elastickv.embedded.internal.shared.CacheRoom;
+import io.elastickv.embedded.internal.shared.CacheRule;
 import io.elastickv.embedded.internal.storage.ShardStore;
 import io.elastickv.embedded.internal.storage.engine.EntryInfo;
 import java.util.ArrayList;
@@ -18,6 +21,11 @@ import java.util.random.RandomGenerator;
 public final class CacheSample {
     /** From a slot with more keys of a cache, which share a hash tag, a sample takes only a part. */
     private static final int CROWDED = 256;
+
+    // The limits of the sample whose values show how much of a cache is evictable.
+    private static final int MIN_PROBES = 32;
+    private static final int MAX_PROBES = 256;
+    private static final double PROBED_BYTES = 1 << 20;
 
     private CacheSample() {}
 
@@ -40,6 +48,48 @@ public final class CacheSample {
                 .filter(prefix -> !state.owned.isEmpty() && CacheRoom.isCache(ReservedKeys.mapName(prefix)))
                 .map(prefix ->
                         InventoryQueries.measure(state.store, prefix, state.owned.first(), state.owned.last(), 0))
+                .toList();
+    }
+
+    /** Estimates the size of those entries of a cache that its rule lets give way. */
+    public static Item evictablePart(
+            List<ShardStateMachine> replicas, Item cache, CacheRule rule, RandomGenerator random) {
+        if (rule.evictsAll() || cache.entries() == 0) {
+            return cache;
+        }
+        List<Candidate> sample = new ArrayList<>();
+        if (!rule.evictsNone()) {
+            double probes =
+                    Math.max(MIN_PROBES, Math.min(MAX_PROBES, PROBED_BYTES * cache.entries() / memoryOf(cache)));
+            replicas.forEach(replica -> sample.addAll(take(replica, cache.id(), probes / cache.entries(), random)));
+        }
+        List<Candidate> evictable = evictable(sample, rule);
+        return evictable.isEmpty()
+                ? new Item(cache.id(), 0, 0, true)
+                : new Item(
+                        cache.id(),
+                        Math.max(1, cache.entries() * evictable.size() / sample.size()),
+                        Math.round(cache.bytes() * lengthOf(evictable) / lengthOf(sample)),
+                        true);
+    }
+
+    private static double lengthOf(List<Candidate> entries) {
+        return entries.stream()
+                .mapToDouble(entry -> entry.key().length + entry.valueLength())
+                .sum();
+    }
+
+    /** Returns those sampled entries of a cache that its rule lets give way. */
+    public static List<Candidate> evictable(List<Candidate> sample, CacheRule rule) {
+        if (rule.evictsAll() || sample.isEmpty()) {
+            return sample;
+        }
+        String map = ReservedKeys.mapName(sample.get(0).key());
+        return sample.stream()
+                .filter(entry -> {
+                    Bytes value = entry.value();
+                    return value != null && rule.evicts(CacheEntryKind.of(map, value));
+                })
                 .toList();
     }
 

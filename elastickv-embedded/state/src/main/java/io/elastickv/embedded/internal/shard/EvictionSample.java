@@ -91,6 +91,13 @@ public final class EvictionSample {
             return new Pages(id, owner.version(), PAGE_BYTES * reader.count(pages));
         }
 
+        /** Returns the value, or null if the entry has changed since the sample was taken. */
+        @Nullable
+        Bytes value() {
+            StoredValue stored = read(reader -> reader.get(key));
+            return stored == null || stored.version() != version ? null : UnsafeBytes.wrap(stored.value());
+        }
+
         private byte[] ownerKey(long id) {
             return UnsafeBytes.array(Owner.key(KeySlot.of(key), id));
         }

@@ -10,8 +10,10 @@ import io.elastickv.api.DistributedMap;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.OverloadedException;
 import io.elastickv.api.UnavailableException;
+import io.elastickv.embedded.internal.shared.CacheEntryKind;
 import io.elastickv.embedded.internal.shared.CacheRoom;
 import io.elastickv.embedded.internal.transport.RpcFailure;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +29,7 @@ import org.junit.jupiter.api.Test;
 /** Scripts in which three instances have room for about 250 values each. */
 interface EvictionScripts {
     long CAPACITY = 1 << 20;
-    Bytes VALUE = Bytes.copyOf(new byte[4_000]);
+    Bytes VALUE = marked(CacheEntryKind.JCACHE_COPY);
     String CACHE = "spring.cache.rows";
 
     @Test
@@ -77,6 +79,48 @@ interface EvictionScripts {
             assertThat(Stream.of("jcache|uri|small", timestamps, "orders").map(name -> size(life, name)))
                     .containsExactly(10L, 80L, 50L);
         });
+    }
+
+    @Test
+    default void stateAndUnmarkedEntriesStayUntilTheirCacheAsksForEviction() {
+        withSmallNodes(life -> {
+            String mixed = "jcache|uri|mixed";
+            String old = "jcache|uri|old";
+            Instance writer = life.instances.get(0);
+            write(life, mixed, keys("copy", 40));
+            writer.tell(node -> keys("k", 90).forEach(key -> {
+                map(node, mixed).put(key, marked(CacheEntryKind.JCACHE_STATE));
+                map(node, old).put(key, marked(12345));
+            }));
+            life.pass(5 * SECOND);
+            assertThat(size(life, mixed)).isLessThan(105);
+            writer.tell(
+                    node -> assertThat(map(node, mixed).getAll(keys("k", 90))).hasSize(90));
+            assertThat(size(life, old)).isEqualTo(90);
+
+            writer.tell(node -> CacheRoom.of(node).open(old, Optional.of(true)));
+            life.eventually(() -> assertThat(size(life, old)).isLessThan(85));
+        });
+    }
+
+    @Test
+    default void aFloodSparesASmallCacheAndACacheWithoutEviction() {
+        withSmallNodes(life -> {
+            life.instances.get(1).tell(node -> CacheRoom.of(node).open("spring.cache.kept", Optional.of(false)));
+            write(life, "spring.cache.small", keys("k", 9));
+            write(life, "spring.cache.kept", keys("k", 180));
+            for (String key : keys("k", 60)) {
+                life.pick(life.instances).tell(node -> cache(node, key));
+                life.pass(SECOND / 20);
+            }
+            assertThat(size(life, CACHE)).isBetween(5L, 20L);
+            assertThat(size(life, "spring.cache.small")).isEqualTo(9);
+            assertThat(size(life, "spring.cache.kept")).isEqualTo(180);
+        });
+    }
+
+    private static Bytes marked(int mark) {
+        return Bytes.copyOf(ByteBuffer.allocate(4_000).putInt(2, mark).array());
     }
 
     @Test
