@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
+import io.elastickv.codecs.DefaultMappers.Kind;
 import java.lang.reflect.Type;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -28,6 +29,7 @@ final class DefaultJsonCodec<T> implements Codec<T> {
     private static final Logger LOG = LoggerFactory.getLogger(DefaultJsonCodec.class);
 
     private final Type type;
+    private final DefaultMappers mappers;
     private final boolean legacyKeys;
     private final JsonCodec<T> legacy;
     private final @Nullable JsonCodec<T> jackson2;
@@ -44,14 +46,15 @@ final class DefaultJsonCodec<T> implements Codec<T> {
 
     private DefaultJsonCodec(Type type, boolean legacyKeys) {
         this.type = type;
+        this.mappers = DefaultMappers.of(type);
         this.legacyKeys = legacyKeys;
         if (JacksonVersion.TWO.isAvailable()) {
-            this.legacy = new JsonCodec<>(Jackson2Adapter.LEGACY, type);
-            this.jackson2 = new JsonCodec<>(Jackson2Adapter.DEFAULT, type);
+            this.legacy = new JsonCodec<>(mappers.get(Kind.LEGACY), type);
+            this.jackson2 = new JsonCodec<>(mappers.get(Kind.JACKSON_2), type);
         } else if (JacksonVersion.THREE.isAvailable()) {
-            this.legacy = new JsonCodec<>(Jackson3Adapter.LEGACY, type);
+            this.legacy = new JsonCodec<>(mappers.get(Kind.LEGACY), type);
             this.jackson2 = null;
-            this.jackson3 = new JsonCodec<>(Jackson3Adapter.DEFAULT, type);
+            this.jackson3 = new JsonCodec<>(mappers.get(Kind.JACKSON_3), type);
         } else {
             throw new IllegalStateException(
                     "The JSON codec needs Jackson on the class path. " + JacksonVersion.DEPENDENCIES);
@@ -96,7 +99,7 @@ final class DefaultJsonCodec<T> implements Codec<T> {
     private Bytes legacyValue(T value, IllegalArgumentException failure) {
         Bytes json;
         try {
-            json = new JsonCodec<T>(Jackson2Adapter.refusingOnlyMasks(), type).encode(value);
+            json = new JsonCodec<T>(mappers.get(Kind.REFUSING_ONLY_MASKS), type).encode(value);
         } catch (IllegalArgumentException e) {
             throw failure;
         }
@@ -207,7 +210,7 @@ final class DefaultJsonCodec<T> implements Codec<T> {
             if (three != null) {
                 return operation.apply(jackson2);
             }
-            three = new JsonCodec<>(Jackson3Adapter.DEFAULT, type);
+            three = new JsonCodec<>(mappers.get(Kind.JACKSON_3), type);
             jackson3 = three;
             return withMatchingVersion(operation);
         }

@@ -28,39 +28,20 @@ import org.jspecify.annotations.Nullable;
 
 /** Adapts a mapper of Jackson 2. */
 final class Jackson2Adapter implements JacksonAdapter {
-    /** The default Jackson 2 mapper. This mapper throws an exception for a class that was written for Jackson 3. */
-    static final JsonClasses DEFAULT = checking(false);
-
-    /** The settings of release 0.1.0, which ignored the annotations of Jackson 3. */
-    static final JsonClasses LEGACY =
-            new JsonClasses(new Jackson2Adapter(JsonCodecs.mapperBuilder().build()), true);
-
     private final ObjectMapper mapper;
 
     Jackson2Adapter(ObjectMapper mapper) {
         this.mapper = mapper;
     }
 
-    /**
-     * Returns a Jackson 2 mapper that tolerates classes with Jackson 3 annotations by ignoring those annotations, as
-     * release 0.1.0 did. The mapper still rejects a class with Jackson 3's {@code @JsonSerialize}. That annotation may
-     * be there to mask a secret, and ignoring it would store the secret in clear.
-     */
-    static JsonClasses refusingOnlyMasks() {
-        return RefusingOnlyMasks.INSTANCE;
+    static JacksonAdapter legacy() {
+        return new Jackson2Adapter(JsonCodecs.mapperBuilder().build());
     }
 
-    /** Creates the mapper on first use, because few applications need it. */
-    private static final class RefusingOnlyMasks {
-        static final JsonClasses INSTANCE = checking(true);
-    }
-
-    private static JsonClasses checking(boolean onlyMasks) {
-        return new JsonClasses(
-                new Jackson2Adapter(JsonCodecs.mapperBuilder()
-                        .annotationIntrospector(new VersionCheck(onlyMasks))
-                        .build()),
-                true);
+    static JacksonAdapter checking(boolean onlyMasks) {
+        return new Jackson2Adapter(JsonCodecs.mapperBuilder()
+                .annotationIntrospector(new VersionCheck(onlyMasks))
+                .build());
     }
 
     @Override

@@ -30,22 +30,21 @@ import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
 
 /** Adapts a mapper of Jackson 3. */
 final class Jackson3Adapter implements JacksonAdapter {
-    private static final Jackson3Adapter CHECKING = withDefaults(new VersionCheck());
-    private static final Jackson3Adapter IGNORING = withDefaults(new OnlyJackson2Annotations());
-
-    /** The default settings. The Jackson 3 mapper throws an exception for a class that was written for Jackson 2. */
-    static final JsonClasses DEFAULT = new JsonClasses(CHECKING, true);
-
-    /**
-     * A Jackson 3 mapper that ignores Jackson 3 annotations. The mapper imitates release 0.1.0, which used Jackson 2
-     * and therefore did not apply these annotations.
-     */
-    static final JsonClasses LEGACY = new JsonClasses(IGNORING, true);
+    /** Only creates parsers, and so never sees a class of the application. */
+    private static final ObjectMapper PARSERS = Jackson3Codecs.mapperBuilder().build();
 
     private final ObjectMapper mapper;
 
     Jackson3Adapter(ObjectMapper mapper) {
         this.mapper = mapper;
+    }
+
+    static JacksonAdapter checking() {
+        return withDefaults(new VersionCheck());
+    }
+
+    static JacksonAdapter legacy() {
+        return withDefaults(new OnlyJackson2Annotations());
     }
 
     private static Jackson3Adapter withDefaults(JacksonAnnotationIntrospector annotations) {
@@ -57,7 +56,7 @@ final class Jackson3Adapter implements JacksonAdapter {
     /** Returns the scalars of a JSON text by their paths. Strings start with a quotation mark. */
     static Map<String, String> leaves(byte[] json) {
         Map<String, String> leaves = new HashMap<>();
-        try (JsonParser parser = IGNORING.mapper.createParser(json)) {
+        try (JsonParser parser = PARSERS.createParser(json)) {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
                 if (token.isScalarValue()) {
                     leaves.put(

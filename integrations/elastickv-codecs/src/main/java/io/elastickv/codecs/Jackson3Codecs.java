@@ -8,6 +8,7 @@ import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.cfg.DateTimeFeature;
+import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 
@@ -69,6 +70,8 @@ public final class Jackson3Codecs {
         return Jackson2Formats.applyTo(JsonMapper.builderWithJackson2Defaults())
                 .addModule(new SimpleModule("elastickv-serializers").setSerializerModifier(new Jackson3Serializers()))
                 .accessorNaming(new Jackson2Names())
+                // Jackson's default introspector is static, and remembers the application's annotation classes.
+                .annotationIntrospector(new JacksonAnnotationIntrospector())
                 .enable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
                 .disable(MapperFeature.SORT_CREATOR_PROPERTIES_FIRST)
                 .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
@@ -115,6 +116,8 @@ public final class JsonCodecs {
      */
     public static JsonMapper.Builder mapperBuilder() {
         return JsonMapper.builder()
+                // Jackson's default introspector is static, and remembers the application's annotation classes.
+                .annotationIntrospector(new JacksonAnnotationIntrospector())
                 .addModules(new Jdk8Module(), new JavaTimeModule())
                 .addModule(new SimpleModule("elastickv-sorted-sets").setSerializerModifier(new SortedSets()))
                 .addModule(new SimpleModule("elastickv-sorted-maps").setSerializerModifier(new SortedMaps()))

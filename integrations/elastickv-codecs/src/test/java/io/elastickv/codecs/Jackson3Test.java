@@ -249,8 +249,8 @@ class Jackson3Test {
     @ParameterizedTest
     @MethodSource("samples")
     void bothVersionsWriteTheSameBytesAndReadThem(Object value) {
-        Codec<Object> two = new JsonCodec<>(Jackson2Adapter.LEGACY, value.getClass());
-        Codec<Object> three = new JsonCodec<>(Jackson3Adapter.DEFAULT, value.getClass());
+        Codec<Object> two = new JsonCodec<>(new JsonClasses(Jackson2Adapter.legacy(), true), value.getClass());
+        Codec<Object> three = new JsonCodec<>(new JsonClasses(Jackson3Adapter.checking(), true), value.getClass());
         Bytes stored = two.encodeKey(value);
         assertThat(three.encode(value).toUtf8()).isEqualTo(stored.toUtf8());
         assertThat(two.encodeKey(three.decode(stored))).isEqualTo(two.encodeKey(two.decode(stored)));
@@ -259,7 +259,7 @@ class Jackson3Test {
     @ParameterizedTest
     @MethodSource("io.elastickv.codecs.FaithfulValuesTest#unfaithful")
     void jackson3RejectsAValueThatWouldChange(Object value, String reason) {
-        Codec<Object> three = new JsonCodec<>(Jackson3Adapter.DEFAULT, value.getClass());
+        Codec<Object> three = new JsonCodec<>(new JsonClasses(Jackson3Adapter.checking(), true), value.getClass());
         assertThatThrownBy(() -> three.encode(value))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(reason)

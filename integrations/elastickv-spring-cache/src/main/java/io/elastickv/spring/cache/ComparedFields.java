@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.springframework.objenesis.SpringObjenesis;
 import org.springframework.objenesis.instantiator.ObjectInstantiator;
@@ -42,24 +43,33 @@ final class ComparedFields {
     private static final ClassValue<Optional<Layout>> LAYOUTS = new ClassValue<>() {
         @Override
         protected Optional<Layout> computeValue(Class<?> type) {
-            List<Field> fields = new ArrayList<>();
-            for (Class<?> owner = type; owner != null; owner = owner.getSuperclass()) {
-                Arrays.stream(owner.getDeclaredFields())
-                        .filter(field -> !Modifier.isStatic(field.getModifiers()))
-                        .sorted(Comparator.comparing(Field::getName))
-                        .forEach(fields::add);
-            }
-            // The method of() goes through a key's fields in this order, and discards each field that equals can do
-            // without. Put transient fields first, because they often just cache a value that is computed from other
-            // fields. If equals can work from either, the cached value is then discarded and its source is kept.
-            fields.sort(Comparator.comparing(field -> !Modifier.isTransient(field.getModifiers())));
-            return ownerOfEquals(type) != Object.class && fields.stream().allMatch(Field::trySetAccessible)
-                    ? Optional.of(new Layout(new SpringObjenesis().getInstantiatorOf(type), fields))
-                    : Optional.empty();
+            return layoutOf(type);
         }
     };
 
+    /**
+     * Replaces {@link #LAYOUTS} for classes that may outlive this library, whose class loader they would keep alive.
+     */
+    private static final Map<Class<?>, Optional<Layout>> LASTING_LAYOUTS = new ConcurrentHashMap<>();
+
     private ComparedFields() {}
+
+    private static Optional<Layout> layoutOf(Class<?> type) {
+        List<Field> fields = new ArrayList<>();
+        for (Class<?> owner = type; owner != null; owner = owner.getSuperclass()) {
+            Arrays.stream(owner.getDeclaredFields())
+                    .filter(field -> !Modifier.isStatic(field.getModifiers()))
+                    .sorted(Comparator.comparing(Field::getName))
+                    .forEach(fields::add);
+        }
+        // The method of() goes through a key's fields in this order, and discards each field that equals can do
+        // without. Put transient fields first, because they often just cache a value that is computed from other
+        // fields. If equals can work from either, the cached value is then discarded and its source is kept.
+        fields.sort(Comparator.comparing(field -> !Modifier.isTransient(field.getModifiers())));
+        return ownerOfEquals(type) != Object.class && fields.stream().allMatch(Field::trySetAccessible)
+                ? Optional.of(new Layout(new SpringObjenesis().getInstantiatorOf(type), fields))
+                : Optional.empty();
+    }
 
     static Class<?> ownerOfEquals(Class<?> type) {
         return ClassUtils.getMethod(type, "equals", Object.class).getDeclaringClass();
@@ -71,7 +81,11 @@ final class ComparedFields {
      * is an empty optional.
      */
     static Optional<Map<Field, Object>> of(Object key) {
-        Layout layout = LAYOUTS.get(key.getClass()).orElse(null);
+        Class<?> type = key.getClass();
+        Optional<Layout> known = ClassUtils.isCacheSafe(type, ComparedFields.class.getClassLoader())
+                ? LASTING_LAYOUTS.computeIfAbsent(type, ComparedFields::layoutOf)
+                : LAYOUTS.get(type);
+        Layout layout = known.orElse(null);
         if (layout == null) {
             return Optional.empty();
         }
