@@ -187,7 +187,8 @@ public final class ElastickvSessionRepository
      * has expired, or has been given a new ID in the meantime. A concurrent request therefore never undoes a logout.
      *
      * <p>Two concurrent requests may both change the ID of the same session, for example after a double click on a
-     * login button. In that case, two separate sessions are saved, one under each new ID.
+     * login button. In that case, two separate sessions are saved, one under each new ID. Deleting one of these
+     * sessions, or removing its principal, deletes the other session unless that session has another principal.
      *
      * <p>A node whose memory is full accepts only changes that make the session smaller, such as removing an attribute.
      *

@@ -1,11 +1,15 @@
 package io.elastickv.spring.session;
 
+import static org.springframework.session.FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME;
+
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Expiry;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The stored state of a session.
@@ -22,6 +26,9 @@ record SessionState(
         Duration maxInactive,
         Map<String, Bytes> attributes,
         Map<String, String> indexes) {
+    /** The name of the index that links the sessions of a double-clicked login. */
+    static final String SIBLINGS = "io.elastickv.siblings";
+
     private static final Duration MAX_ACCESS_LAG = Duration.ofMinutes(1);
 
     SessionState withAccessed(Instant time) {
@@ -58,8 +65,28 @@ record SessionState(
         return implied.isAfter(accessed) ? withAccessed(implied.isAfter(latest) ? latest : implied) : this;
     }
 
+    /** Replaces the application's index values, and keeps the link to the siblings. */
     SessionState withIndexes(Map<String, String> others) {
-        return new SessionState(created, accessed, maxInactive, attributes, others);
+        SessionState next = new SessionState(created, accessed, maxInactive, attributes, others);
+        String siblings = siblings();
+        return siblings == null ? next : next.withSiblings(siblings);
+    }
+
+    @Nullable
+    String siblings() {
+        return indexes.get(SIBLINGS);
+    }
+
+    SessionState withSiblings(String value) {
+        Map<String, String> linked = new HashMap<>(indexes);
+        linked.put(SIBLINGS, value);
+        return new SessionState(created, accessed, maxInactive, attributes, linked);
+    }
+
+    /** Returns whether a user is logged in to this session who is not logged in to the other session. */
+    boolean hasUserOtherThanIn(SessionState other) {
+        String user = indexes.get(PRINCIPAL_NAME_INDEX_NAME);
+        return user != null && !user.equals(other.indexes.get(PRINCIPAL_NAME_INDEX_NAME));
     }
 
     Expiry expiry() {

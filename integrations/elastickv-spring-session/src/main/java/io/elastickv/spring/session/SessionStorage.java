@@ -37,7 +37,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A session's entry in the store expires when the session times out. The time of the last access can therefore be
  * derived from the expiry time. A request that only reads a session just postpones the expiry, which cannot conflict
- * with another request. This class is thread-safe.
+ * with another request.
+ *
+ * <p>Concurrent ID changes of one session, as in a double-clicked login, produce <em>sibling</em> sessions. Siblings
+ * have the same value in the index {@link SessionState#SIBLINGS}, so that a logout finds them all. This class is
+ * thread-safe.
  */
 final class SessionStorage {
     /** Computes the index values of a session. */
@@ -79,8 +83,37 @@ final class SessionStorage {
         return ids;
     }
 
+    /** Deletes a session and its siblings. */
     void delete(String id) {
-        store.transact(tx -> take(tx, id));
+        Optional<SessionState> withSiblings = store.transact(tx -> {
+            Optional<SessionState> found = read(tx, id).filter(state -> state.siblings() != null);
+            if (found.isEmpty()) {
+                take(tx, id);
+            }
+            return found;
+        });
+        withSiblings.ifPresent(state -> {
+            // The siblings go first, so that a failed logout can be repeated.
+            deleteSiblings(id, state);
+            store.transact(tx -> take(tx, id));
+            // A slow login may have added a sibling in the meantime.
+            deleteSiblings(id, state);
+        });
+    }
+
+    /** Deletes the siblings of a session, except those in which another user is logged in. */
+    private void deleteSiblings(String id, SessionState state) {
+        String siblings = state.siblings();
+        if (siblings == null) {
+            return;
+        }
+        for (String sibling : idsByIndex(SessionState.SIBLINGS, siblings)) {
+            if (!sibling.equals(id)) {
+                store.transact(tx -> read(tx, sibling)
+                        .filter(other -> !other.hasUserOtherThanIn(state))
+                        .flatMap(other -> take(tx, sibling)));
+            }
+        }
     }
 
     /** Returns a watch on all sessions. Use {@link #idOf} to convert its keys. */
@@ -134,6 +167,10 @@ final class SessionStorage {
     void save(ElastickvSession session, Indexer indexer) {
         SessionState own = session.ownState();
         String id = session.getId();
+        if (own.siblings() != null && own.hasUserOtherThanIn(own.withIndexes(indexer.resolve(id, own)))) {
+            // The user logs out, but keeps the session.
+            deleteSiblings(session.storedId().orElse(id), own);
+        }
         try {
             store.transact(tx -> write(tx, session, own, indexer));
         } catch (OverloadedException e) {
@@ -186,11 +223,17 @@ final class SessionStorage {
                 tx.put(idChanges, predecessorKey(id), storedId);
             }
         } else {
-            SessionState successor = id.equals(storedId) ? null : findSuccessor(tx, storedId);
-            if (successor == null) {
+            String successorId = id.equals(storedId) ? null : findSuccessor(tx, storedId);
+            if (successorId == null) {
                 return false;
             }
-            next = session.fork(own, successor);
+            SessionState successor = read(tx, successorId).orElseThrow();
+            String siblings = successor.siblings();
+            if (siblings == null) {
+                siblings = storedId;
+                put(tx, successorId, successor.withSiblings(siblings));
+            }
+            next = session.fork(own, successor).withSiblings(siblings);
         }
         if (before == null || !before.attributes().equals(next.attributes())) {
             next = next.withIndexes(indexer.resolve(id, next));
@@ -200,19 +243,18 @@ final class SessionStorage {
     }
 
     /**
-     * Returns the session that used to have the given ID and now has a new ID. Returns null if the ID was never
-     * replaced, or if the session has ended since then.
+     * Returns the current ID of the session that used to have the given ID. Returns null if the ID was never replaced,
+     * or if the session has ended since then.
      */
-    private @Nullable SessionState findSuccessor(Transaction tx, String formerId) {
+    private @Nullable String findSuccessor(Transaction tx, String formerId) {
         String id = formerId;
         for (int step = 0; step < MAX_FOLLOWED_ID_CHANGES; step++) {
             id = tx.get(idChanges, successorKey(id)).orElse(null);
             if (id == null) {
                 return null;
             }
-            Optional<SessionState> found = tx.get(sessions, key(id));
-            if (found.isPresent()) {
-                return found.get();
+            if (read(tx, id).isPresent()) {
+                return id;
             }
         }
         return null;
@@ -268,13 +310,16 @@ final class SessionStorage {
      * may store the session again later in the same transaction.
      */
     private Optional<SessionState> take(Transaction tx, String id) {
-        Optional<SessionState> found =
-                tx.getVersioned(sessions.storeKey(key(id))).map(SessionStorage::decode);
+        Optional<SessionState> found = read(tx, id);
         found.ifPresent(state -> {
             tx.delete(sessions, key(id));
             state.indexes().forEach((name, value) -> tx.delete(index, indexKey(name, value, id)));
         });
         return found;
+    }
+
+    private Optional<SessionState> read(Transaction tx, String id) {
+        return tx.getVersioned(sessions.storeKey(key(id))).map(SessionStorage::decode);
     }
 
     private static SessionState decode(VersionedValue entry) {

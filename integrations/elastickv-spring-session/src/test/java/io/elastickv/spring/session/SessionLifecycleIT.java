@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -97,6 +98,43 @@ class SessionLifecycleIT {
         assertThat(a.findById(two).getAttributeNames()).containsOnly("cart", PRINCIPAL_NAME_INDEX_NAME);
         assertThat(a.findById(one).getAttributeNames()).doesNotContain("planted");
         assertThat(a.findById(guest)).isNull();
+    }
+
+    private List<String> logInConcurrently(String... users) {
+        String guest = saved("cart", "tea").getId();
+        var requests = Stream.of(users).map(user -> b.findById(guest)).toList();
+        return IntStream.range(0, users.length)
+                .mapToObj(i -> logIn(b, requests.get(i), users[i]))
+                .toList();
+    }
+
+    @Test
+    void aLogoutEndsAllSessionsOfARepeatedLoginAlsoAfterLaterChanges() {
+        String otherDevice = logInConcurrently("ann").get(0);
+        for (int kept = 0; kept < 3; kept++) {
+            var session = a.findById(logInConcurrently("ann", "ann", "ann").get(kept));
+            session.setAttribute("cart", "milk");
+            session.changeSessionId();
+            a.save(session);
+            client.map(map + ".id-changes", Codecs.utf8(), Codecs.utf8()).clear();
+            assertThat(a.findByPrincipalName("ann")).hasSize(4);
+
+            b.deleteById(session.getId());
+
+            assertThat(a.findByPrincipalName("ann")).containsOnlyKeys(otherDevice);
+            assertThat(client.map(map + ".index", Codecs.utf8(), Codecs.utf8()).size())
+                    .isEqualTo(1);
+        }
+    }
+
+    @Test
+    void aLogoutThatKeepsItsSessionEndsTheSiblingsOfTheSameUser() {
+        List<String> ids = logInConcurrently("ann", "ann", "bob");
+        var session = a.findById(ids.get(1));
+        session.removeAttribute(PRINCIPAL_NAME_INDEX_NAME);
+        a.save(session);
+
+        assertThat(ids).filteredOn(id -> a.findById(id) == null).containsExactly(ids.get(0));
     }
 
     @Test
