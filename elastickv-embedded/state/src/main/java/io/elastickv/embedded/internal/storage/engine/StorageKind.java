@@ -1,6 +1,12 @@
 package io.elastickv.embedded.internal.storage.engine;
 
 import io.elastickv.embedded.internal.storage.checkpoint.CheckpointFile;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Arrays;
+import java.util.Properties;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The kind of memory in which a replica stores its entries. */
@@ -16,6 +22,11 @@ public enum StorageKind {
     private static final String NEWER_FLAGS =
             " --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED";
 
+    /** The version of Chronicle Map that this library is built and tested with. */
+    static final String CHRONICLE_VERSION = "2026.1";
+
+    private static volatile boolean probed;
+
     /** Returns the JVM flags for {@link #OFF_HEAP} in the given Java version, including flags that silence warnings. */
     public static String requiredFlags(int featureVersion) {
         return featureVersion >= 23
@@ -26,28 +37,74 @@ public enum StorageKind {
     /**
      * Checks that the engine works in this JVM, and warms the engine up. The first call takes about a second.
      *
-     * @throws StorageException if the engine does not work; the message lists the missing flags
+     * @throws StorageException if the engine does not work; the message names the missing flags or the libraries
      */
     public void checkStart() {
-        if (this == HEAP) {
+        if (this == HEAP || probed) {
             return;
         }
         checkModule("java.compiler"); // Chronicle needs this module's interfaces, but compiles nothing.
         checkModule("jdk.unsupported");
         checkOpen("java.lang.reflect", "java.lang");
         try {
-            ChronicleStart.runOnTemporaryThread(this::useBucket);
+            ChronicleStart.runOnTemporaryThread(this::probe);
+            probed = true;
         } catch (RuntimeException | LinkageError | AssertionError e) {
-            throw new StorageException(message("Chronicle Map does not start in this JVM"), e);
+            throw new StorageException(explain(e), e);
         }
     }
 
-    private void useBucket() {
+    private void probe() {
+        ChronicleProbe.run();
+        // Link the remaining calls to Chronicle, so that a missing method cannot stop a running node.
         Bucket bucket = newBucket(StorageOptions.DEFAULTS, null);
-        byte[] probe = {1};
-        bucket.put(probe, probe, 1, 0);
-        bucket.get(probe);
-        bucket.close();
+        try {
+            byte[] probe = {1};
+            bucket.put(probe, probe, 1, 0);
+            var found = bucket.get(probe);
+            if (found == null
+                    || found.version() != 1
+                    || !Arrays.equals(found.value(), probe)
+                    || bucket.offHeapBytes() == 0) {
+                throw new StorageException("a test entry was not stored correctly");
+            }
+            Page page = bucket.newPage();
+            page.reallocate(0, 1);
+            page.reallocate(1, 0);
+        } finally {
+            bucket.close();
+        }
+    }
+
+    private static String explain(Throwable failure) {
+        Throwable cause = failure;
+        while (cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        if ("deny".equals(System.getProperty("sun.misc.unsafe.memory.access"))) {
+            return message("Chronicle Map does not start in this JVM, which denies access to sun.misc.Unsafe");
+        }
+        return "The off-heap storage cannot be used: Chronicle Map failed its check with " + cause
+                + ". The class path has "
+                + Stream.of("map", "core", "bytes", "wire", "algorithms")
+                        .map(name -> library("chronicle-" + name))
+                        .collect(Collectors.joining(", "))
+                + ". Use net.openhft:chronicle-map " + CHRONICLE_VERSION
+                + " with its dependencies, or choose the heap storage, StorageEngine.HEAP, which reads the same files.";
+    }
+
+    /** Returns the name and the version of one of Chronicle's libraries. */
+    static String library(String artifact) {
+        Properties pom = new Properties();
+        try (InputStream in =
+                StorageKind.class.getResourceAsStream("/META-INF/maven/net.openhft/" + artifact + "/pom.properties")) {
+            if (in != null) {
+                pom.load(in);
+            }
+        } catch (IOException e) {
+            // The version only adds detail to the report of another failure.
+        }
+        return artifact + " " + pom.getProperty("version", "(no version found)");
     }
 
     /**
