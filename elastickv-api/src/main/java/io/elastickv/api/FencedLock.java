@@ -21,8 +21,10 @@ import java.util.concurrent.locks.Lock;
  * another thread may acquire the lock.
  *
  * <p>If a thread has lost the lock and tries to lock it again reentrantly, the thread gets an
- * {@link IllegalMonitorStateException}. The thread's outermost call of {@link #unlock} throws the same exception.
- * Different rules apply to a lock with a {@linkplain #tryLock(Duration, Duration) maximum hold time}.
+ * {@link IllegalMonitorStateException}. The thread's outermost call of {@link #unlock} throws the same exception. Once
+ * {@link #isHeldByCurrentThread} has reported the loss, the thread need not unlock, and its next call of {@link #lock}
+ * acquires the lock with a new fencing token. Different rules apply to a lock with a {@linkplain #tryLock(Duration,
+ * Duration) maximum hold time}.
  *
  * <p>If the cluster is unavailable, acquiring the lock waits or fails as described in {@link DistributedSemaphore}.
  * {@link #newCondition} is not supported.

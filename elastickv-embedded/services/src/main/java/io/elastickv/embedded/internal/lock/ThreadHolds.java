@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Records which locks the threads of a node hold. Each method refers to the calling thread. Thread-safe.
  *
  * <p>A thread need not unlock a lock that has a maximum hold time, so such a hold is removed as soon as its grant ends.
- * Other holds stay until the thread unlocks.
+ * Other holds stay until the thread unlocks, or acquires the lock again after learning of the loss.
  */
 final class ThreadHolds {
 
@@ -19,10 +19,16 @@ final class ThreadHolds {
      * The grant of one thread.
      *
      * @param exclusive whether the grant is a write lock, which also covers the thread's read locks
+     * @param lossReported whether the thread has been told that it no longer holds the lock
      */
-    record Hold(Grants.Permit grant, boolean exclusive, int reads, int writes) {
+    record Hold(Grants.Permit grant, boolean exclusive, int reads, int writes, boolean lossReported) {
         Hold plus(boolean write, int change) {
-            return new Hold(grant, exclusive, write ? reads : reads + change, write ? writes + change : writes);
+            return new Hold(
+                    grant, exclusive, write ? reads : reads + change, write ? writes + change : writes, lossReported);
+        }
+
+        Hold withLossReported() {
+            return new Hold(grant, exclusive, reads, writes, true);
         }
 
         String lossMessage() {

@@ -3,6 +3,7 @@ package io.elastickv.embedded.internal.lock;
 import io.elastickv.api.Fence;
 import io.elastickv.api.FencedLock;
 import io.elastickv.api.Grant;
+import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.lock.ThreadHolds.Hold;
 import java.time.Duration;
 import java.util.Optional;
@@ -78,9 +79,10 @@ final class ThreadLock implements FencedLock {
             throw new InterruptedException();
         }
         Hold hold = holds.get(wanted.name());
-        if (hold == null) {
+        // A thread that knows of the loss has usually skipped its unlock, so this call is not a re-entry.
+        if (hold == null || hold.lossReported()) {
             Optional<Grants.Permit> grant = grants.acquire(request, waitNanos);
-            grant.ifPresent(granted -> holds.add(wanted.name(), new Hold(granted, write, 0, 0).plus(write, 1)));
+            grant.ifPresent(granted -> holds.add(wanted.name(), new Hold(granted, write, 0, 0, false).plus(write, 1)));
             return grant.isPresent();
         }
         if (write && !hold.exclusive()) {
@@ -88,8 +90,7 @@ final class ThreadLock implements FencedLock {
                     + ", so acquiring the write lock would deadlock; release the read lock first");
         }
         if (!hold.grant().wanted().hasMaxHoldTime() && !hold.grant().isHeld()) {
-            throw new IllegalMonitorStateException(hold.lossMessage()
-                    + ". Call unlock() before locking again, even if isHeldByCurrentThread() is false");
+            throw new IllegalMonitorStateException(hold.lossMessage() + ". Call unlock() before locking again");
         }
         holds.update(wanted.name(), hold.plus(write, 1));
         return true;
@@ -126,7 +127,17 @@ final class ThreadLock implements FencedLock {
 
     @Override
     public boolean isHeldByCurrentThread() {
-        return hold().filter(hold -> hold.grant().isHeld()).isPresent();
+        Hold hold = hold().orElse(null);
+        if (hold == null || hold.lossReported()) {
+            return false;
+        }
+        if (hold.grant().isHeld()) {
+            return true;
+        }
+        // The hold stays, so that fence() and unlock() still refer to the lost grant.
+        holds.update(wanted.name(), hold.withLossReported());
+        Futures.ignore(hold.grant().claim().release(), "releasing a lost lock");
+        return false;
     }
 
     @Override
