@@ -272,6 +272,8 @@ public interface ElastickvNode extends AutoCloseable {
      *   <li>The pending operations of this node fail.
      *   <li>The node disconnects from the cluster, and releases its threads, files and ports.
      * </ul>
+     *
+     * <p>An interrupt before or during this call does not shorten it. The thread's interrupt status stays set.
      */
     @Override
     void close();

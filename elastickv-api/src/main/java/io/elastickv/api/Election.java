@@ -53,7 +53,8 @@ public interface Election extends AutoCloseable {
 
     /**
      * Withdraws from the election, gives up the leadership if this node is the leader, and waits for the listener to
-     * return. Closing an election again has no effect.
+     * return. Closing an election again has no effect. After an interrupt, this method waits for at most the node's
+     * request timeout, and leaves the interrupt status set.
      */
     @Override
     void close();

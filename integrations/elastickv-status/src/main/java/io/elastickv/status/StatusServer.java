@@ -11,6 +11,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URLDecoder;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -156,7 +157,9 @@ public final class StatusServer implements AutoCloseable {
     @Override
     public void close() {
         if (closed.compareAndSet(false, true)) {
-            server.stop(0);
+            // On an interrupted thread, stop would return before the port is free.
+            CompletableFuture.runAsync(() -> server.stop(0), task -> new Thread(task, "elastickv-status-close").start())
+                    .join();
             threads.shutdownNow();
         }
     }

@@ -30,6 +30,7 @@ import io.elastickv.embedded.internal.node.base.NodeConfig;
 import io.elastickv.embedded.internal.node.base.NodeThreads;
 import io.elastickv.embedded.internal.node.base.SteadyClock;
 import io.elastickv.embedded.internal.node.directory.NodeDisk;
+import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.shared.KeyEviction;
 import io.elastickv.embedded.internal.shared.MessageBus;
@@ -122,6 +123,15 @@ public abstract class AbstractNode
             events.fire(new ClusterEvent.NodeFailed(reason));
             lifecycle.settle();
             disconnectAfterFailure();
+        }
+    }
+
+    /** Runs the closing of the node so that an interrupt of the caller cannot turn it into a crash. */
+    protected final void closeUninterruptibly(Runnable closing) {
+        if (EventLoop.isOnAny()) {
+            closing.run(); // Another thread would wait for this event loop.
+        } else {
+            config.environment().runUninterruptibly("elastickv-" + name() + "-close", closing);
         }
     }
 

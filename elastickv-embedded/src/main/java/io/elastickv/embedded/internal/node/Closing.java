@@ -2,9 +2,9 @@ package io.elastickv.embedded.internal.node;
 
 import io.elastickv.embedded.internal.node.base.InterruptFlag;
 import io.elastickv.embedded.internal.node.base.NodeConfig;
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -43,13 +43,9 @@ final class Closing {
                 closed.countDown();
                 removeHook();
             }
-        } else if (settings.disposable() && !Thread.currentThread().equals(closer.get())) {
-            try {
-                boolean unused = closed.await(
-                        settings.handOverTimeout().plus(AFTER_HAND_OVER).toNanos(), TimeUnit.NANOSECONDS);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
+        } else if (settings.disposable() && !Uninterruptibly.caller().equals(closer.get())) {
+            Uninterruptibly.await(
+                    settings.handOverTimeout().plus(AFTER_HAND_OVER).toNanos(), closed::await);
         }
     }
 

@@ -198,7 +198,7 @@ public final class EmbeddedNode extends AbstractNode implements ChannelListener 
         if (deployment != null) {
             services.statistics.include(deployment);
         }
-        this.closing = new Closing(config, this::handOverAndEnd);
+        this.closing = new Closing(config, () -> closeUninterruptibly(this::handOverAndEnd));
         if (storage != null) {
             services.limitHistories(storage.memory());
         }

@@ -12,10 +12,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -244,10 +243,11 @@ final class BackgroundWrites {
     /** Waits for the unfinished writes until the deadline. Writes that fail afterwards are not repeated. */
     void close(long deadlineNanos) {
         try {
-            allApplied().get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (ExecutionException | TimeoutException e) {
+            // Unlike get, join keeps waiting after an interrupt.
+            allApplied()
+                    .orTimeout(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)
+                    .join();
+        } catch (CompletionException e) {
             abandoned.log(e);
         }
         synchronized (this) {

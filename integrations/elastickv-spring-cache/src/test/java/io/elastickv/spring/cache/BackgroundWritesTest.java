@@ -9,7 +9,9 @@ import io.elastickv.api.UnavailableException;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -151,5 +153,22 @@ class BackgroundWritesTest {
         }
         onlyCall("clear").complete(true);
         assertThat(writes.pending("other")).isNull();
+    }
+
+    @Test
+    void anInterruptedCloseWaitsForTheWrites() throws Exception {
+        writes.write("k", value(1));
+        CompletableFuture<Boolean> put = onlyCall("put k=1");
+        FutureTask<Boolean> close = new FutureTask<>(() -> {
+            Thread.currentThread().interrupt();
+            writes.close(System.nanoTime() + TimeUnit.MINUTES.toNanos(1));
+            return put.isDone() && Thread.interrupted();
+        });
+        Thread closer = new Thread(close);
+        closer.start();
+        await().until(() -> close.isDone() || closer.getState() == Thread.State.WAITING);
+        put.complete(true);
+
+        assertThat(close.get()).isTrue();
     }
 }

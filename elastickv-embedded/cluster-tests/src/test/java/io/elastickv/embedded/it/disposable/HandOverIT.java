@@ -4,6 +4,7 @@ import static io.elastickv.embedded.DisposableCluster.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codecs;
@@ -30,6 +31,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -189,5 +191,28 @@ final class HandOverIT {
                         .durability(Durability.MEMORY)
                         .start())
                 .hasMessageContainingAll("waitForMeetingPlace", "requires durability = FSYNC");
+    }
+
+    @Test
+    void interruptsDoNotShortenTheHandOverForAnyCallerOfClose() {
+        try (DisposableCluster cluster = new DisposableCluster(root, builder -> {})) {
+            ElastickvNode node = cluster.startReady(1).get(0);
+            node.store().put(KEY, KEY);
+            List<FutureTask<String>> closes = Stream.generate(() -> new FutureTask<>(() -> {
+                        Thread.currentThread().interrupt();
+                        node.close();
+                        assertThat(Thread.interrupted()).isTrue();
+                        return CompletableFuture.supplyAsync(() -> assertDoesNotThrow(cluster::record))
+                                .join();
+                    }))
+                    .limit(2)
+                    .toList();
+            List<Thread> closers = closes.stream().map(Thread::new).toList();
+            cluster.intercept((method, name) -> closers.forEach(Thread::interrupt));
+            closers.forEach(Thread::start);
+
+            assertThat(closes).allSatisfy(close -> assertThat(close.get()).contains("state=STOPPED", "complete=true"));
+            assertThat(cluster.start().store().get(KEY)).isPresent();
+        }
     }
 }

@@ -287,4 +287,49 @@ final class CoordinationIT extends ServicesFixture {
             }
         }
     }
+
+    @Test
+    void aThreadThatSkippedTheUnlockOfALostLockAcquiresItAgain() {
+        var both = node.coordination().withLease(Duration.ofSeconds(3)).readWriteLock("guarded");
+        for (FencedLock lost : List.of(both.readLock(), both.writeLock())) {
+            lost.lock();
+            lost.lock();
+            Fence old = lost.fence();
+            node.admin().forceRelease("guarded", PATIENCE);
+            await().atMost(PATIENCE).pollInSameThread().until(() -> !lost.isHeldByCurrentThread());
+            assertThat(lost.fence()).isEqualTo(old);
+
+            both.writeLock().lock();
+            assertThat(both.writeLock().fence().token()).isGreaterThan(old.token());
+            both.writeLock().unlock();
+
+            assertThat(node.coordination().holder("guarded")).isEmpty();
+            assertThatThrownBy(lost::unlock).isInstanceOf(IllegalMonitorStateException.class);
+        }
+    }
+
+    @Test
+    void anInterruptedCloseOfAnElectionWaitsForTheListener() {
+        Thread closer = Thread.currentThread();
+        CompletableFuture<Fence> elected = new CompletableFuture<>();
+        AtomicInteger deposed = new AtomicInteger();
+        Election election = node.coordination().elect("interrupted", new Election.Listener() {
+            @Override
+            public void elected(Fence fence) {
+                elected.complete(fence);
+            }
+
+            @Override
+            public void deposed() {
+                closer.interrupt();
+                await().until(() -> !closer.isInterrupted() && closer.getState() == Thread.State.WAITING);
+                deposed.incrementAndGet();
+            }
+        });
+        elected.join();
+        election.close();
+
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(deposed).hasValue(1);
+    }
 }

@@ -321,4 +321,23 @@ class QueueListenersIT extends ServicesFixture {
         assertThat(queue.counts()).isEqualTo(new Counts(5, 0, 0, 0));
         assertAllReturned(queue, 5);
     }
+
+    @Test
+    void anInterruptedCloseWaitsForTheHandlers() {
+        DistributedQueue<String> queue = filled("interrupted-close", 1);
+        Thread closer = Thread.currentThread();
+        CompletableFuture<Boolean> handling = new CompletableFuture<>();
+        CompletableFuture<Boolean> closing = new CompletableFuture<>();
+        DistributedQueue.Listener listener = queue.listen(1, message -> {
+            handling.complete(true);
+            until(() -> closing.isDone() && closer.getState() == Thread.State.WAITING);
+        });
+        handling.join();
+        closer.interrupt();
+        closing.complete(true);
+        listener.close();
+
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(queue.counts()).isEqualTo(new Counts(0, 0, 0, 0));
+    }
 }

@@ -4,8 +4,10 @@ import io.elastickv.api.Election;
 import io.elastickv.api.Fence;
 import io.elastickv.api.InvalidRequestException;
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -156,7 +158,7 @@ final class Candidacy implements Election {
 
     /** Returns whether the current thread is inside the listener, and thus must not wait for the listener to return. */
     boolean isCalledByListener() {
-        return Thread.currentThread().equals(listenerThread);
+        return Uninterruptibly.caller().equals(listenerThread);
     }
 
     @Override
@@ -164,6 +166,11 @@ final class Candidacy implements Election {
         CompletableFuture<Boolean> done = resign();
         if (!isCalledByListener()) {
             grants.awaitUnlessInterrupted(done);
+            if (!done.isDone()) {
+                // The thread is interrupted. The wait is now limited, because the listener might never return.
+                grants.awaitUninterruptibly(
+                        Timeouts.succeedsWithin(store, store.timeout().toNanos(), done));
+            }
         }
     }
 }

@@ -137,7 +137,7 @@ record Grants(Store store, Tickets tickets, LockWaits waits) {
         }
     }
 
-    private void awaitUninterruptibly(CompletableFuture<Boolean> done) {
+    void awaitUninterruptibly(CompletableFuture<Boolean> done) {
         boolean interrupted = false;
         while (!done.isDone() && !EventLoop.isOnAny()) {
             awaitUnlessInterrupted(done);

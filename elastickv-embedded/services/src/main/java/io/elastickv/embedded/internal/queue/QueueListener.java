@@ -7,6 +7,7 @@ import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -173,12 +174,12 @@ final class QueueListener<T> implements DistributedQueue.Listener, NodeQueues.Re
         current.forEach(Turn::abort);
         leaveNodeIfDone();
         return Futures.all(current.stream()
-                .filter(turn -> !Thread.currentThread().equals(turn.handlerThread))
+                .filter(turn -> !Uninterruptibly.caller().equals(turn.handlerThread))
                 .map(turn -> turn.over));
     }
 
     private synchronized boolean isCalledByHandler() {
-        return turns.stream().anyMatch(turn -> Thread.currentThread().equals(turn.handlerThread));
+        return turns.stream().anyMatch(turn -> Uninterruptibly.caller().equals(turn.handlerThread));
     }
 
     @Override
@@ -195,12 +196,24 @@ final class QueueListener<T> implements DistributedQueue.Listener, NodeQueues.Re
             return;
         }
         Runnable cancelTimer = store.after(store.timeout().toNanos(), () -> closed.complete(false));
+        boolean interrupted = false;
         try {
-            store.await(false, here -> closed.copy());
-        } catch (UnavailableException e) {
-            LOG.debug("the thread was interrupted while it waited for the handlers of {}", queue, e);
+            while (!closed.isDone()) {
+                try {
+                    store.await(false, here -> closed.copy());
+                } catch (UnavailableException e) {
+                    if (!Thread.interrupted()) {
+                        LOG.debug("the node cannot wait for the handlers of {}", queue, e);
+                        return;
+                    }
+                    interrupted = true;
+                }
+            }
         } finally {
             cancelTimer.run();
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 }

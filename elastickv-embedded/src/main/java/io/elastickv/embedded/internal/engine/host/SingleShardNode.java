@@ -264,7 +264,7 @@ public abstract class SingleShardNode<E extends ConsensusEngine> extends Abstrac
 
     @Override
     public void close() {
-        end();
+        closeUninterruptibly(this::end);
     }
 
     @Override

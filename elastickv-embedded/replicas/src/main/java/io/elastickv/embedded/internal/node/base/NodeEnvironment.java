@@ -5,6 +5,7 @@ import io.elastickv.embedded.internal.memory.MemoryGuard;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.log.NodeLog;
 import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.transport.ChannelConfig;
 import io.elastickv.embedded.internal.transport.ChannelListener;
@@ -55,5 +56,10 @@ public class NodeEnvironment extends Environment {
     /** See {@link MemoryGuard#of}. */
     public MemoryGuard newMemoryGuard(String node, StorageKind engine, @Nullable Long limitBytes) {
         return MemoryGuard.of(node, engine, limitBytes);
+    }
+
+    /** Runs a blocking task to its end, even if the calling thread is interrupted. */
+    public void runUninterruptibly(String threadName, Runnable task) {
+        Uninterruptibly.run(threadName, task);
     }
 }

@@ -229,6 +229,11 @@ public class SimulatedProcess extends NodeEnvironment {
     }
 
     @Override
+    public void runUninterruptibly(String threadName, Runnable task) {
+        task.run(); // No simulated application interrupts its threads.
+    }
+
+    @Override
     public void park(long nanos) {
         block(new CompletableFuture<>(), nanos);
     }
