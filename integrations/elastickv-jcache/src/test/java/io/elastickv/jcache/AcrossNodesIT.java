@@ -136,14 +136,14 @@ class AcrossNodesIT {
 
     @Test
     void storedBytesStayAsTheyAre() {
-        assertThat(new Envelope(EventType.REMOVED, 7, 0, Bytes.utf8("a"))
+        assertThat(new Envelope(EventType.REMOVED, 0, 7, 0, Bytes.utf8("a"))
                         .encode()
                         .toByteArray())
                 .containsExactly(1, 2, 0, 0, 0, 0, 0, 0, 0, 7, 97);
-        assertThat(new Envelope(EventType.CREATED, 7, 9, Bytes.utf8("a"))
+        assertThat(new Envelope(EventType.CREATED, 5, 7, 9, Bytes.utf8("a"))
                         .encode()
                         .toByteArray())
-                .containsExactly(2, 0, 0, 0, 0, 0, 0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0, 9, 97);
+                .containsExactly(2, 0, 0, 0, 0, 5, 0, 0, 0, 7, 0, 0, 0, 0, 0, 0, 0, 9, 97);
     }
 
     private static MutableConfiguration<String, Long> numbers() {

@@ -175,7 +175,9 @@ final class CacheEntries implements BackgroundWrites.Target {
         Bytes old = valueIn(before, key);
         if (memory.keeps(old)) {
             Bytes state = asState(value);
-            memory.writeIfRoom(key, state, old, () -> map.put(key, state)).orElseThrow(this::noRoom);
+            if (memory.writeIfRoom(key, state, old, () -> map.put(key, state)).isEmpty()) {
+                throw noRoom();
+            }
             counters.puts.increment();
             return;
         }

@@ -169,10 +169,10 @@ class SpringCacheIT {
                         .withTimeToLive(Duration.ofSeconds(30)));
         assertThat(cache.putIfAbsent("k", "v")).isNull();
         assertThat(cache.putIfAbsent("k", "w").get()).isEqualTo("v");
-        assertThat(nodes.get(1)
-                        .map("spring.cache.text", Codecs.utf8(), Codecs.utf8())
-                        .get("1:k"))
-                .contains("\1v");
+        cache.put("c", "v");
+        var stored = nodes.get(1).map("spring.cache.text", Codecs.utf8(), Codecs.bytes());
+        assertThat(stored.get("1:c").orElseThrow().toByteArray()).containsExactly(1, 'v');
+        assertThat(stored.get("1:k").orElseThrow().toByteArray()).containsExactly(2, 0x80, 0, 0, 0, 0, 0, 0, 0, 1, 'v');
         assertThatThrownBy(() -> cache.put("k", null)).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> cache.get("k", Long.class)).isInstanceOf(IllegalStateException.class);
         cluster.advanceClocks(Duration.ofSeconds(31));

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.UnsafeBytes;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 
 /**
  * What the stored value of a cache entry says about its eviction (ADR 0090). The marks occupy fields that earlier
@@ -60,6 +59,6 @@ public enum CacheEntryKind {
         int name = value + CLASS_NAME_OFFSET;
         return bytes.limit() >= name + HIBERNATE.length
                 && bytes.getInt(value) == SERIALIZED
-                && Arrays.equals(bytes.array(), name, name + HIBERNATE.length, HIBERNATE, 0, HIBERNATE.length);
+                && bytes.slice(name, HIBERNATE.length).equals(ByteBuffer.wrap(HIBERNATE));
     }
 }
