@@ -52,7 +52,7 @@ public final class MapPolicy {
 
     /**
      * {@return a policy that limits the number of entries} The limit works like {@link DistributedMap#withMaxSize}, but
-     * eviction spares the entries that are read often.
+     * eviction spares the entries that are likely to be read.
      *
      * @param entries the maximum number of entries in the whole cluster
      * @throws IllegalArgumentException if {@code entries} is not positive

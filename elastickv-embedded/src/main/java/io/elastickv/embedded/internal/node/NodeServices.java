@@ -137,7 +137,7 @@ public final class NodeServices {
                 config.storage().dataDirectory(),
                 config.wallMillis()));
         this.peers = new EvictionPeers(self, context.rpc());
-        KeyUses uses = new KeyUses(peers);
+        KeyUses uses = new KeyUses(peers, background::nanoTime);
         SizeBounds bounds = new SizeBounds(self, background, uses);
         this.resolver = new Resolver(background);
         this.polls = new ChangePolls(background, callbacks.listening(), context.clusterId());

@@ -173,6 +173,9 @@ public final class RpcMethods {
     /** Asks how often a node has read some keys of maps. */
     public static final int KEY_USES = 63;
 
+    /** Asks how often and how long ago a node has read some keys of maps. */
+    public static final int KEY_READS = 64;
+
     /** Asks a node how many more bytes caches may store. */
     public static final int CACHE_ROOM = 55;
 

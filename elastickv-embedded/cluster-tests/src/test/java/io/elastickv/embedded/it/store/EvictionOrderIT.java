@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.elastickv.api.Codecs;
 import io.elastickv.api.DistributedMap;
+import io.elastickv.api.MapPolicy;
 import io.elastickv.embedded.BuiltInEngineOnly;
 import io.elastickv.embedded.LocalCluster;
 import java.time.Duration;
@@ -69,6 +70,25 @@ class EvictionOrderIT {
         write(map, i -> tag + i, 3_000, 3_600);
 
         assertThat(awaitEviction(map, 3_000).stream().filter(i -> i >= 3_000)).hasSize(600);
+    }
+
+    @Test
+    void aPolicyLearnsToKeepTheEntriesThatAnotherNodeWillRead() {
+        var map = map("pending");
+        map.setPolicy(MapPolicy.none().withMaxSize(200));
+        var reader = cluster.node(1).map(map.name(), Codecs.utf8(), Codecs.int64());
+        write(map, Integer::toString, 0, 90);
+        for (int first = 0; first < 600; first += 30) {
+            write(map, Integer::toString, first + 90, first + 120);
+            awaitEviction(map, 200);
+            List<String> due = IntStream.range(first, first + 30)
+                    .mapToObj(Integer::toString)
+                    .toList();
+            // Several reads make the entries look popular, although they are dead afterwards.
+            for (int read = 0; read < 4; read++) {
+                assertThat(reader.getAll(due)).hasSizeGreaterThanOrEqualTo(first < 450 ? 0 : 30);
+            }
+        }
     }
 
     private static DistributedMap<String, Long> map(String name) {

@@ -3,11 +3,7 @@ package io.elastickv.embedded.internal.eviction;
 import io.elastickv.embedded.internal.eviction.WriteTimeline.Period;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.function.Predicate;
-import java.util.function.ToIntFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
@@ -30,11 +26,8 @@ final class AgeSample {
     /** No slot holds more than this fraction of evenly spread keys. */
     private static final double MAX_SLOT_SHARE = 0.01;
 
-    /** The newest share of the entries is evicted last, because those entries have had little time to be read. */
-    private static final double YOUNG_SHARE = 0.1;
-
-    /** Identifies when an entry was last written, and {@linkplain KeyUses#of how often} its key was read. */
-    record Age(Period period, long version, int uses) {}
+    /** Identifies when an entry was last written, and how its key was read. */
+    record Age(Period period, long version, KeyUses.Reads reads) {}
 
     /**
      * The age of an entry, together with the entry's rank from 0 (oldest) to 1 (newest). The rank compares the entry
@@ -84,22 +77,14 @@ final class AgeSample {
     }
 
     /**
-     * Returns a predicate that accepts approximately the {@code count} least used of the map's {@code size} entries.
-     * Among equally used entries, the oldest are accepted.
+     * Sorts the sample by age, for an eviction of {@code count} of the map's {@code size} entries.
      *
-     * <p>Entries are selected by the time interval in which they were written, because exact write times are unknown
-     * (see {@link WriteTimeline}). For example, suppose that the 250 oldest entries are wanted, and that each interval
-     * has 100 entries. The returned predicate then accepts all entries of the two oldest intervals, and half of the
-     * entries of the third interval.
-     *
-     * <p>If only some of the entries that were written in one time interval are wanted, every shard contributes the
-     * same fraction. For example, to select 30 % of these entries, the returned predicate accepts the oldest 30 % from
-     * each shard. No better choice is possible, because version numbers show the order of writes only within one shard.
+     * <p>Entries are sorted by the time interval in which they were written, because exact write times are unknown (see
+     * {@link WriteTimeline}). Within an interval, the entries of the shards are interleaved evenly. For example, the
+     * oldest 30 % of an interval are the oldest 30 % from each shard. No better choice is possible, because version
+     * numbers show the order of writes only within one shard.
      */
-    Predicate<Age> victims(long count, long size) {
-        if (sample.isEmpty()) {
-            return age -> false;
-        }
+    RankedSample ranked(long count, long size) {
         List<Ranked> ranked = new ArrayList<>();
         for (List<Age> period :
                 sample.stream().collect(Collectors.groupingBy(Age::period)).values()) {
@@ -110,25 +95,7 @@ final class AgeSample {
         }
         ranked.sort(Comparator.<Ranked>comparingInt(entry -> entry.age.period.mark())
                 .thenComparingDouble(Ranked::rank));
-        Predicate<Age> isOld = first(ranked, (1 - YOUNG_SHARE) * sample.size(), age -> 0);
-        ToIntFunction<Age> worth = age -> isOld.test(age) ? age.uses : Integer.MAX_VALUE;
-        ranked.sort(Comparator.comparingInt(entry -> worth.applyAsInt(entry.age)));
-        return first(ranked, (double) count * sample.size() / size, worth);
-    }
-
-    /**
-     * Accepts the entries that rank among the first {@code count} of a list that is sorted by worth and then by age.
-     */
-    private static Predicate<Age> first(List<Ranked> ranked, double count, ToIntFunction<Age> worth) {
-        List<Ranked> first = ranked.subList(0, (int) Math.ceil(count));
-        Age last = first.get(first.size() - 1).age;
-        int limit = worth.applyAsInt(last);
-        Map<Period, Long> newestVersions = new HashMap<>();
-        first.stream()
-                .filter(entry -> worth.applyAsInt(entry.age) == limit)
-                .forEach(entry -> newestVersions.put(entry.age.period, entry.age.version));
-        return age -> worth.applyAsInt(age) != limit
-                ? worth.applyAsInt(age) < limit
-                : age.period.mark() < last.period.mark() || age.version <= newestVersions.getOrDefault(age.period, 0L);
+        return new RankedSample(
+                ranked.stream().map(Ranked::age).toList(), (int) Math.ceil((double) count * sample.size() / size));
     }
 }

@@ -48,8 +48,7 @@ public final class LocalCaches {
 
     private final Store store;
     private final StoredRules rules;
-    private final KeyUses uses;
-    private final Executor readers;
+    private final Ranking ranking;
     private final Supplier<List<ShardStateMachine>> replicas;
     private final Supplier<Optional<MemoryInfo>> memory;
     private final OncePerInterval warnings = new OncePerInterval(Duration.ofMinutes(1));
@@ -81,8 +80,7 @@ public final class LocalCaches {
             Supplier<Optional<MemoryInfo>> memory) {
         this.store = store.direct();
         this.rules = new StoredRules(store);
-        this.uses = uses;
-        this.readers = readers;
+        this.ranking = new Ranking(uses, readers);
         this.replicas = replicas;
         this.memory = memory;
         this.sizesExpireNanos = store.nanoTime();
@@ -190,23 +188,28 @@ public final class LocalCaches {
                     now.info().node());
         }
         int count = Math.max(1, Math.min((int) wanted, sample.size() / EvictionRounds.SAMPLED_PER_VICTIM));
-        return uses.of(sample.stream().map(Candidate::key).toList(), (double) count / sample.size(), random)
-                .thenComposeAsync(counts -> evict(sample, counts, count, random), readers);
+        return ranking.readsOf(sample.stream().map(Candidate::key).toList(), (double) count / sample.size(), random)
+                .thenCompose(reads -> evict(sample, reads, count, count / entries, random));
     }
 
     private CompletableFuture<List<Candidate>> evict(
-            List<Candidate> sample, int[] counts, int count, RandomGenerator random) {
+            List<Candidate> sample, List<KeyUses.Reads> reads, int count, double turnover, RandomGenerator random) {
         AgeSample ages = new AgeSample(random);
         Map<ShardStateMachine, Map<RankedEntry, Candidate>> shards = new LinkedHashMap<>();
-        for (int i = 0; i < counts.length; i++) {
+        for (int i = 0; i < reads.size(); i++) {
             Candidate entry = sample.get(i);
             var ofShard = shards.computeIfAbsent(entry.replica(), replica -> new LinkedHashMap<>());
             // The sample is ordered by shard, and versions are comparable only within a shard.
-            var age = new AgeSample.Age(new WriteTimeline.Period(0, shards.size()), entry.version(), counts[i]);
+            var age = new AgeSample.Age(new WriteTimeline.Period(0, shards.size()), entry.version(), reads.get(i));
             ages.add(KeySlot.of(entry.key()), age);
             ofShard.put(new RankedEntry(UnsafeBytes.wrap(entry.key()), age), entry);
         }
-        Predicate<AgeSample.Age> isVictim = ages.victims(count, sample.size());
+        return ranking.victims(ages, count, sample.size(), turnover)
+                .thenCompose(isVictim -> delete(shards, isVictim, count));
+    }
+
+    private CompletableFuture<List<Candidate>> delete(
+            Map<ShardStateMachine, Map<RankedEntry, Candidate>> shards, Predicate<AgeSample.Age> isVictim, int count) {
         return Futures.all(shards.values().stream().map(entries -> {
                     // The entries of one batch share a version, so the predicate may accept too many.
                     List<RankedEntry> victims = entries.keySet().stream()

@@ -15,11 +15,13 @@ import io.elastickv.embedded.internal.command.query.SlotQuery.Entries.Detail;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.eviction.AgeSample.Age;
+import io.elastickv.embedded.internal.eviction.KeyUses.Reads;
 import io.elastickv.embedded.internal.inventory.Inventory;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.watch.EntryPage;
 import io.elastickv.embedded.internal.watch.MapPages;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -29,9 +31,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Removes the oldest or least used entries of a map that exceeds its maximum size, until 90 % of that maximum remain.
- * Each eviction first samples the ages of the entries and chooses one age limit for the whole map. It then lists the
- * keys and deletes the entries that are older than the age limit.
+ * Removes entries of a map that exceeds its maximum size, until 90 % of that maximum remain. Each eviction first
+ * samples the entries and chooses one limit for the whole map, by age or by a {@link Ranking}. It then lists the keys
+ * and deletes the entries that rank below the limit.
  *
  * <p>The shards have no index by age, so each eviction must list all keys of the map to find the old entries. To make
  * up for that cost, each eviction removes at least a tenth of the entries. The number of keys listed per removed entry
@@ -50,7 +52,7 @@ final class MapEviction {
     private final MapPages pages;
     private final WriteTimeline timeline;
     private final SizeBounds.Bound bound;
-    private final KeyUses uses;
+    private final Ranking ranking;
     private final SplittableRandom random;
     private final AtomicLong meanBytes = new AtomicLong();
     private final byte[] lock;
@@ -62,7 +64,7 @@ final class MapEviction {
         this.pages = new MapPages(store, ReservedKeys.mapPrefix(bound.map()));
         this.timeline = new WriteTimeline(store);
         this.bound = bound;
-        this.uses = uses;
+        this.ranking = new Ranking(uses, store::callback);
         this.lock = ("ekv.eviction:" + bound.map()).getBytes(UTF_8);
         this.ticket = new Ticket(store.scheduler().randomId(), 1, 1, LEASE_MILLIS, node);
         this.random = new SplittableRandom(ticket.id());
@@ -97,13 +99,19 @@ final class MapEviction {
     }
 
     private CompletableFuture<Long> evict(Size size) {
-        Listing listing = new Listing(size.entries <= AgeSample.CAPACITY);
+        boolean samplesAll = size.entries <= AgeSample.CAPACITY;
+        Listing listing = new Listing(samplesAll);
         long mean = Math.max(1, size.weight / size.entries);
         long kept = Math.max(1, (bound.max() - bound.max() / 10) / mean);
         long excess = Math.max(1, size.entries - kept);
-        return sample(size.entries, listing)
-                .thenCompose(ages ->
-                        delete(ages.victims(excess, size.entries), excess, (double) excess / size.entries, listing))
+        double share = (double) excess / size.entries;
+        // The counts of reads are aged once, by the first pass that lists all keys.
+        return sample(size.entries, samplesAll ? share : 0, listing)
+                .thenCompose(ages -> bound.byUse()
+                        ? ranking.victims(ages, excess, size.entries, share)
+                        : CompletableFuture.completedFuture(
+                                ages.ranked(excess, size.entries).victims(EvictionOrder.OLDEST)))
+                .thenCompose(isVictim -> delete(isVictim, excess, samplesAll ? 0 : share, listing))
                 .thenApply(count -> count * mean);
     }
 
@@ -133,7 +141,7 @@ final class MapEviction {
         private static final int MAX_BYTES = 4 << 20;
         private static final int ENTRY_BYTES = 160;
 
-        final List<EntryPage> pages = new ArrayList<>();
+        final List<List<RankedEntry>> pages = new ArrayList<>();
         boolean complete;
         private long bytes;
 
@@ -141,8 +149,8 @@ final class MapEviction {
             this.complete = complete;
         }
 
-        void add(EntryPage page) {
-            page.entries().keySet().forEach(key -> bytes += ENTRY_BYTES + key.length());
+        void add(List<RankedEntry> page) {
+            page.forEach(entry -> bytes += ENTRY_BYTES + entry.key().length());
             complete &= bytes <= Math.min(MAX_BYTES, Runtime.getRuntime().maxMemory() / 128);
             if (complete) {
                 pages.add(page);
@@ -160,7 +168,7 @@ final class MapEviction {
      * over the slots. If the sample from each shard's first few slots shows an uneven spread, the remaining slots are
      * read too.
      */
-    private CompletableFuture<AgeSample> sample(long size, Listing listing) {
+    private CompletableFuture<AgeSample> sample(long size, double evictedShare, Listing listing) {
         double share = Math.min(1, Math.max(LEAST_SAMPLED_SHARE, (double) AgeSample.CAPACITY / size));
         List<SlotRange> firstSlots = new ArrayList<>();
         List<SlotRange> otherSlots = new ArrayList<>();
@@ -175,39 +183,39 @@ final class MapEviction {
         }
         double expected = (double) size * sampledSlots / KeySlot.COUNT;
         AgeSample ages = new AgeSample(new SplittableRandom(ticket.id()));
-        Function<EntryPage, CompletableFuture<Long>> add = page -> rank(page, 0).thenApply(ranked -> {
-            ranked.forEach(entry -> ages.add(KeySlot.of(entry.key()), entry.age()));
-            listing.add(page);
-            return page.count();
-        });
+        Function<EntryPage, CompletableFuture<Long>> add =
+                page -> rank(page, evictedShare).thenApply(ranked -> {
+                    ranked.forEach(entry -> ages.add(KeySlot.of(entry.key()), entry.age()));
+                    listing.add(ranked);
+                    return page.count();
+                });
         return sumWhileLocked(firstSlots, add)
                 .thenCompose(read -> sumWhileLocked(ages.isSpreadEvenly(expected) ? List.of() : otherSlots, add))
                 .thenApply(read -> ages);
     }
 
     /**
-     * Deletes at most {@code limit} old entries. An entry that is overwritten after this method has read its version is
+     * Deletes at most {@code limit} victims. An entry that is overwritten after this method has read its version is
      * kept.
      */
-    private CompletableFuture<Long> delete(Predicate<Age> isOld, long limit, double share, Listing listing) {
+    private CompletableFuture<Long> delete(Predicate<Age> isVictim, long limit, double share, Listing listing) {
         AtomicLong remaining = new AtomicLong(limit);
-        Function<EntryPage, CompletableFuture<Long>> deleteOld =
-                page -> rank(page, share).thenCompose(ranked -> {
-                    var victims = ranked.stream()
-                            .filter(entry -> isOld.test(entry.age()))
-                            .sorted(Comparator.comparingLong(
-                                    entry -> entry.age().version()))
-                            .limit(remaining.get())
-                            .toList();
-                    remaining.addAndGet(-victims.size());
-                    return RankedEntry.deleteIfUnchanged(store, victims);
-                });
+        Function<List<RankedEntry>, CompletableFuture<Long>> deleteVictims = ranked -> {
+            var victims = ranked.stream()
+                    .filter(entry -> isVictim.test(entry.age()))
+                    .sorted(Comparator.comparingLong(entry -> entry.age().version()))
+                    .limit(remaining.get())
+                    .toList();
+            remaining.addAndGet(-victims.size());
+            return RankedEntry.deleteIfUnchanged(store, victims);
+        };
         if (!listing.complete) {
-            return sumWhileLocked(pages.slotsByShard(), deleteOld);
+            return sumWhileLocked(
+                    pages.slotsByShard(), page -> rank(page, share).thenCompose(deleteVictims));
         }
         CompletableFuture<Long> total = CompletableFuture.completedFuture(0L);
-        for (EntryPage page : listing.pages) {
-            total = total.thenCompose(before -> whileLocked(page, deleteOld).thenApply(count -> before + count));
+        for (List<RankedEntry> page : listing.pages) {
+            total = total.thenCompose(before -> whileLocked(page, deleteVictims).thenApply(count -> before + count));
         }
         return total;
     }
@@ -215,14 +223,14 @@ final class MapEviction {
     private CompletableFuture<List<RankedEntry>> rank(EntryPage page, double evictedShare) {
         List<byte[]> keys =
                 page.entries().keySet().stream().map(UnsafeBytes::array).toList();
-        CompletableFuture<int[]> counted = bound.byUse() && !keys.isEmpty()
-                ? uses.of(keys, evictedShare, random).thenApplyAsync(counts -> counts, store::callback)
-                : CompletableFuture.completedFuture(new int[keys.size()]);
-        return counted.thenApply(counts -> {
+        CompletableFuture<List<Reads>> counted = bound.byUse()
+                ? ranking.readsOf(keys, evictedShare, random)
+                : CompletableFuture.completedFuture(Collections.nCopies(keys.size(), Reads.IGNORED));
+        return counted.thenApply(reads -> {
             List<RankedEntry> ranked = new ArrayList<>();
             page.entries().forEach((key, value) -> {
                 WriteTimeline.Period period = timeline.periodOf(KeySlot.of(key), value.version());
-                ranked.add(new RankedEntry(key, new Age(period, value.version(), counts[ranked.size()])));
+                ranked.add(new RankedEntry(key, new Age(period, value.version(), reads.get(ranked.size()))));
             });
             return ranked;
         });
@@ -237,7 +245,7 @@ final class MapEviction {
         return pages.sum(slots, Detail.KEYS, page -> whileLocked(page, action));
     }
 
-    private CompletableFuture<Long> whileLocked(EntryPage page, Function<EntryPage, CompletableFuture<Long>> action) {
+    private <P> CompletableFuture<Long> whileLocked(P page, Function<P, CompletableFuture<Long>> action) {
         return store.nanoTime() - renewedNanos < RENEWAL_NANOS
                 ? action.apply(page)
                 : acquire(LeaseCommand.Action.RENEW)

@@ -13,16 +13,23 @@ final class RecentUses {
     /** The idle time of a key that has not been used since the table was created. */
     static final int NEVER = Integer.MAX_VALUE;
 
-    private static final long TICK_NANOS = 10_000_000L;
+    private static final long CENTISECOND_NANOS = 10_000_000L;
 
     /** Threads write the cells without synchronization, because a lost write only makes one estimate less exact. */
     private final int[] ticks;
 
     private final LongSupplier nanoTime;
     private final long startNanos;
+    private final long tickNanos;
+
+    /** Creates a table whose ticks are hundredths of a second. */
+    RecentUses(int cells, LongSupplier nanoTime) {
+        this(cells, CENTISECOND_NANOS, nanoTime);
+    }
 
     /** @param cells the size of the table, which must be a power of two */
-    RecentUses(int cells, LongSupplier nanoTime) {
+    RecentUses(int cells, long tickNanos, LongSupplier nanoTime) {
+        this.tickNanos = tickNanos;
         this.ticks = new int[cells];
         this.nanoTime = nanoTime;
         this.startNanos = nanoTime.getAsLong();
@@ -42,22 +49,32 @@ final class RecentUses {
 
     void touch(int hash) {
         int now = now();
-        ticks[cell(hash, 0)] = now;
-        ticks[cell(hash, Integer.SIZE)] = now;
+        set(cell(hash, 0), now);
+        set(cell(hash, Integer.SIZE), now);
     }
 
-    /** Returns the time since the last use of a key in hundredths of a second, or {@link #NEVER}. */
+    private void set(int cell, int now) {
+        // Threads that read a popular key should rarely write shared memory.
+        if (ticks[cell] != now) {
+            ticks[cell] = now;
+        }
+    }
+
+    /** Returns the time since the last use of a key in ticks, or {@link #NEVER}. */
     int idleTime(int hash) {
-        return Math.max(age(ticks[cell(hash, 0)]), age(ticks[cell(hash, Integer.SIZE)]));
+        int first = ticks[cell(hash, 0)];
+        int second = ticks[cell(hash, Integer.SIZE)];
+        int now = now();
+        return Math.max(age(first, now), age(second, now));
     }
 
-    private int age(int tick) {
-        int age = now() - tick;
+    private static int age(int tick, int now) {
+        int age = now - tick;
         return tick == 0 || age < 0 ? NEVER : age;
     }
 
     private int now() {
-        return (int) ((nanoTime.getAsLong() - startNanos) / TICK_NANOS + 1);
+        return (int) ((nanoTime.getAsLong() - startNanos) / tickNanos + 1);
     }
 
     private int cell(int hash, int shift) {

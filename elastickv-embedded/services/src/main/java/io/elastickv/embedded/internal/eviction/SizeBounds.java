@@ -30,7 +30,7 @@ public final class SizeBounds {
      * The maximum size of a map.
      *
      * @param inBytes whether {@code max} limits the length of the keys and values instead of the number of entries
-     * @param byUse whether eviction spares the keys that are read often
+     * @param byUse whether eviction considers how the keys are read
      */
     public record Bound(String map, long max, boolean inBytes, boolean byUse) {
         public Bound {

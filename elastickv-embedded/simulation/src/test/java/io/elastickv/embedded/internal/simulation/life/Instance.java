@@ -367,7 +367,10 @@ final class Instance extends SimulatedProcess {
     protected void sendRequest(
             int method, byte[] payload, long timeoutNanos, RpcCallback callback, Consumer<RpcCallback> network) {
         RpcFailure planned = life.cacheRequestFailure;
-        if (planned != null && (method == RpcMethods.CACHE_ROOM || method == RpcMethods.KEY_USES)) {
+        if (planned != null
+                && (method == RpcMethods.CACHE_ROOM
+                        || method == RpcMethods.KEY_USES
+                        || method == RpcMethods.KEY_READS)) {
             soon(() -> callback.failure(planned));
             return;
         }
