@@ -1,5 +1,6 @@
 package io.elastickv.benchmarks;
 
+import io.elastickv.benchmarks.cluster.ReleaseOption;
 import io.elastickv.benchmarks.cluster.Workspace;
 import io.elastickv.benchmarks.measure.Samples;
 import io.elastickv.samples.Plot;

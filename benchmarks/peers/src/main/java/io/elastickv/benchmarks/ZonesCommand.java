@@ -1,6 +1,7 @@
 package io.elastickv.benchmarks;
 
 import io.elastickv.benchmarks.cluster.ChildJvm;
+import io.elastickv.benchmarks.cluster.ReleaseOption;
 import io.elastickv.benchmarks.cluster.Workspace;
 import io.elastickv.benchmarks.measure.OptionLimits;
 import io.elastickv.samples.TemporaryDirectory;

@@ -66,13 +66,19 @@ public record ChildJvm(String name, Process process) implements AutoCloseable {
      * @return the figures by name
      */
     public static Map<String, Double> measure(Class<?> main, long heapMegabytes, Object... arguments) {
+        return measure(CLASS_PATH, main, heapMegabytes, arguments);
+    }
+
+    /** Runs a measurement in a new JVM with the given class path. */
+    public static Map<String, Double> measure(
+            String classPath, Class<?> main, long heapMegabytes, Object... arguments) {
         List<String> options = List.of(
                 "-Xms" + heapMegabytes + "m",
                 "-Xmx" + heapMegabytes + "m",
                 "-XX:+AlwaysPreTouch",
                 // CpuClock can exclude only the compiler threads that are still running.
                 "-XX:-UseDynamicNumberOfCompilerThreads");
-        List<String> command = command(options, CLASS_PATH, main, arguments);
+        List<String> command = command(options, classPath, main, arguments);
         try (ChildJvm child = start("the measurement " + List.of(arguments), command, Redirect.INHERIT)) {
             Map<String, Double> figures = new LinkedHashMap<>();
             for (String figure : child.ask("measure").split("\t")) {

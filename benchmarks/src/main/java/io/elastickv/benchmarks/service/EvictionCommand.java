@@ -6,10 +6,12 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.MapPolicy;
 import io.elastickv.benchmarks.cluster.ChildJvm;
+import io.elastickv.benchmarks.cluster.ReleaseOption;
 import io.elastickv.benchmarks.cluster.SingleNode;
 import io.elastickv.benchmarks.cluster.Workspace;
 import io.elastickv.benchmarks.measure.MarkdownTable;
 import io.elastickv.benchmarks.measure.OptionLimits;
+import io.elastickv.benchmarks.service.AccessPattern.Target;
 import io.elastickv.embedded.StorageEngine;
 import io.elastickv.samples.TemporaryDirectory;
 import io.elastickv.spring.cache.CacheSettings;
@@ -17,19 +19,15 @@ import io.elastickv.spring.cache.ElastickvCacheManager;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
-import java.util.function.IntPredicate;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
-import org.apache.commons.rng.sampling.distribution.RejectionInversionZipfSampler;
-import org.apache.commons.rng.simple.RandomSource;
+import java.util.function.LongSupplier;
+import java.util.stream.DoubleStream;
 import org.springframework.cache.Cache;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -40,8 +38,8 @@ import picocli.CommandLine.Spec;
 /** Compares the hit rate of eviction with Caffeine's. Each row runs one node in a JVM of its own. */
 @Command(
         name = "eviction",
-        description = "Reads Zipfian keys, whose values need ten times the node's memory, through a cache, and"
-                + " compares the hit rate with Caffeine's at the same size. Fails if a write to another map fails.")
+        description = "Uses a full cache in several patterns, and compares the hit rate with Caffeine's at the same"
+                + " size. Fails if a write to another map fails.")
 public final class EvictionCommand implements Callable<Integer> {
     private static final int HEAP_MEGABYTES = 128;
     private static final int PROCESS_MEGABYTES = 400;
@@ -51,8 +49,15 @@ public final class EvictionCommand implements Callable<Integer> {
     private static final int SMALL_VALUE_BYTES = 100;
 
     private static final int MAX_SIZE = 1_000;
-    private static final int THREADS = 4;
     private static final int REQUESTS_PER_OTHER_WRITE = 50;
+
+    private enum Limit {
+        /** A Spring cache without limits fills the node. */
+        MEMORY,
+        POLICY,
+        /** The only size limit of release 0.3.0, which its Spring caches used too. */
+        VIEW
+    }
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -63,6 +68,16 @@ public final class EvictionCommand implements Callable<Integer> {
     @Option(names = "--storage", split = ",", paramLabel = "off-heap|heap", description = "Where values are kept.")
     private List<StorageEngine> engines = List.of(StorageEngine.HEAP, StorageEngine.OFF_HEAP);
 
+    @Option(
+            names = "--patterns",
+            split = ",",
+            paramLabel = "zipfian|once|moving|scan",
+            description = "How keys are used.")
+    private List<AccessPattern> patterns = List.of(AccessPattern.values());
+
+    @Mixin
+    private ReleaseOption release = new ReleaseOption();
+
     @Mixin
     private Workspace workspace = new Workspace();
 
@@ -71,105 +86,136 @@ public final class EvictionCommand implements Callable<Integer> {
         OptionLimits.check(spec, "--requests", requests, 1_000, 2_000_000);
         MarkdownTable table = new MarkdownTable(
                 spec.commandLine().getOut(),
-                2,
-                List.of("Storage", "Limit", "Keys", "Mean entries", "Hits, %", "Caffeine, %", "Ratio", "Skipped puts"));
-        for (StorageEngine engine : engines) {
-            for (boolean bounded : List.of(false, true)) {
-                try (TemporaryDirectory directory = workspace.create()) {
-                    List<String> row = new ArrayList<>(List.of(engine.toString(), bounded ? "Policy" : "Memory"));
-                    ChildJvm.measure(
-                                    EvictionCommand.class,
-                                    HEAP_MEGABYTES,
-                                    engine.name(),
-                                    bounded,
-                                    requests,
-                                    directory.path())
-                            .values()
-                            .forEach(figure -> row.add(MarkdownTable.number(figure)));
-                    table.row(row);
-                }
+                3,
+                List.of(
+                        "Pattern",
+                        "Storage",
+                        "Limit",
+                        "Mean entries",
+                        "Hits, %",
+                        "Caffeine, %",
+                        "Ratio",
+                        "Release, %",
+                        "Skipped puts"));
+        for (AccessPattern pattern : patterns) {
+            for (StorageEngine engine : engines) {
+                table.row(row(pattern, engine, Limit.MEMORY));
+                table.row(row(pattern, engine, Limit.POLICY));
             }
         }
         return 0;
     }
 
-    /** Measures one row in the child JVM. */
+    private List<String> row(AccessPattern pattern, StorageEngine engine, Limit limit) throws IOException {
+        Map<String, Double> own = measureInChild(pattern, engine, limit);
+        Map<String, Double> released =
+                limit == Limit.POLICY && release.isGiven() ? measureInChild(pattern, engine, Limit.VIEW) : Map.of();
+        double hits = Objects.requireNonNull(own.get("hits"));
+        double caffeine = Objects.requireNonNull(own.get("caffeine"));
+        List<String> row = new ArrayList<>(List.of(pattern.toString(), engine.toString(), limit.toString()));
+        DoubleStream.of(
+                        Objects.requireNonNull(own.get("entries")),
+                        hits,
+                        caffeine,
+                        hits / caffeine,
+                        released.getOrDefault("hits", Double.NaN),
+                        own.getOrDefault("skipped", 0.0))
+                .forEach(figure -> row.add(MarkdownTable.number(figure)));
+        return row;
+    }
+
+    private Map<String, Double> measureInChild(AccessPattern pattern, StorageEngine engine, Limit limit)
+            throws IOException {
+        try (TemporaryDirectory directory = workspace.create()) {
+            return ChildJvm.measure(
+                    release.classPath(limit == Limit.VIEW),
+                    EvictionCommand.class,
+                    HEAP_MEGABYTES,
+                    pattern,
+                    engine.name(),
+                    limit,
+                    requests,
+                    directory.path());
+        }
+    }
+
+    /** Measures one cache in the child JVM. */
     public static void main(String[] args) {
         ChildJvm.serveFigures(() -> {
-            StorageEngine engine = StorageEngine.valueOf(args[0]);
+            AccessPattern pattern = AccessPattern.valueOf(args[0]);
+            StorageEngine engine = StorageEngine.valueOf(args[1]);
+            Limit limit = Limit.valueOf(args[2]);
             long memoryBytes = (long) (engine == StorageEngine.HEAP ? HEAP_MEGABYTES : PROCESS_MEGABYTES) << 20;
-            try (SingleNode node = SingleNode.startWithMemoryLimit(engine, memoryBytes, Path.of(args[3]))) {
-                return measure(
-                        node.node(),
-                        Boolean.parseBoolean(args[1]),
-                        (int) (10 * memoryBytes / VALUE_BYTES),
-                        Integer.parseInt(args[2]));
+            int valuesInMemory = (int) (memoryBytes / VALUE_BYTES);
+            // The JVM and the node's reserves leave about a sixth of the memory to a cache.
+            int size = limit == Limit.MEMORY ? valuesInMemory / 6 : MAX_SIZE;
+            int[] trace = pattern.trace(Integer.parseInt(args[3]), size, 10 * valuesInMemory);
+            try (SingleNode node = SingleNode.startWithMemoryLimit(engine, memoryBytes, Path.of(args[4]))) {
+                Run run = new Run(node.node(), pattern, trace, size);
+                return limit == Limit.MEMORY ? run.onSpringCache() : run.onMap(limit);
             }
         });
     }
 
-    private static Map<String, Double> measure(ElastickvNode node, boolean bounded, int keys, int requests) {
-        var zipf = RejectionInversionZipfSampler.of(RandomSource.SPLIT_MIX_64.create(42L), keys, 0.99);
-        int[] trace = IntStream.generate(zipf::sample).limit(requests).toArray();
-        var manager = new ElastickvCacheManager(node, CacheSettings.defaults());
-        Cache cache = manager.getCache("rows");
-        var stored = node.map(bounded ? "rows" : "spring.cache.rows", Codecs.utf8(), Codecs.bytes());
-        if (bounded) {
-            stored.setPolicy(MapPolicy.none().withMaxSize(MAX_SIZE));
+    /** One thread replays the trace, so that all caches see the same order of requests. */
+    private record Run(ElastickvNode node, AccessPattern pattern, int[] trace, int size) {
+        Map<String, Double> onSpringCache() {
+            var manager = new ElastickvCacheManager(node, CacheSettings.defaults());
+            Cache cache = manager.getCache("rows");
+            Map<String, Double> figures = new HashMap<>(measure(
+                    new Target(key -> cache.get(key) != null, key -> cache.put(key, new byte[VALUE_BYTES])),
+                    node.map("spring.cache.rows", Codecs.utf8(), Codecs.bytes())::size,
+                    0));
+            manager.close();
+            figures.put("skipped", (double) manager.statistics("rows").skippedPuts());
+            return figures;
         }
-        IntPredicate isHit = key -> bounded ? stored.get("k" + key).isPresent() : cache.get(key) != null;
-        IntConsumer load = bounded
-                ? key -> stored.put("k" + key, Bytes.copyOf(new byte[SMALL_VALUE_BYTES]))
-                : key -> cache.put(key, new byte[VALUE_BYTES]);
-        var orders = node.map("orders", Codecs.int64(), Codecs.utf8());
-        var next = new AtomicInteger();
-        var hits = new AtomicInteger();
-        var sizes = new ConcurrentLinkedQueue<Long>();
-        Runnable reader = () -> {
-            for (int i = next.getAndIncrement(); i < requests; i = next.getAndIncrement()) {
-                boolean measured = i >= requests / 2;
-                if (!isHit.test(trace[i])) {
-                    load.accept(trace[i]);
-                } else if (measured) {
-                    hits.incrementAndGet();
-                }
-                if (i % REQUESTS_PER_OTHER_WRITE == 0) {
-                    orders.put((long) i, "order");
-                    if (measured) {
-                        sizes.add(stored.size());
+
+        Map<String, Double> onMap(Limit limit) {
+            var plain = node.map("rows", Codecs.utf8(), Codecs.bytes());
+            if (limit == Limit.POLICY) {
+                plain.setPolicy(MapPolicy.none().withMaxSize(size));
+            }
+            var map = limit == Limit.VIEW ? plain.withMaxSize(size) : plain;
+            Bytes value = Bytes.copyOf(new byte[SMALL_VALUE_BYTES]);
+            return measure(
+                    new Target(key -> map.get("k" + key).isPresent(), key -> map.put("k" + key, value)),
+                    map::size,
+                    size);
+        }
+
+        private Map<String, Double> measure(Target cache, LongSupplier entries, int leastCaffeineSize) {
+            var orders = node.map("orders", Codecs.int64(), Codecs.utf8());
+            var sizes = new LongSummaryStatistics();
+            double hits = hitPercentage(cache, request -> {
+                if (request % REQUESTS_PER_OTHER_WRITE == 0) {
+                    orders.put((long) request, "order");
+                    if (request >= trace.length / 2) {
+                        sizes.accept(entries.getAsLong());
                     }
                 }
-            }
-        };
-        Stream.generate(() -> CompletableFuture.runAsync(reader, task -> new Thread(task).start()))
-                .limit(THREADS)
-                .toList()
-                .forEach(CompletableFuture::join);
-        manager.close();
-        SingleNode.expect("the number of orders", (requests - 1) / REQUESTS_PER_OTHER_WRITE + 1L, orders.size());
-        double size = sizes.stream().mapToLong(Long::longValue).average().orElseThrow();
-        double baseline = hitsOfCaffeine(trace, Math.max(bounded ? MAX_SIZE : 0, (long) size));
-        Map<String, Double> figures = new LinkedHashMap<>();
-        figures.put("keys", (double) keys);
-        figures.put("entries", size);
-        figures.put("hits", 200.0 * hits.get() / requests);
-        figures.put("caffeine", 200 * baseline / requests);
-        figures.put("ratio", hits.get() / baseline);
-        figures.put("skipped", (double) manager.statistics("rows").skippedPuts());
-        return figures;
-    }
-
-    private static int hitsOfCaffeine(int[] trace, long size) {
-        var cache =
-                Caffeine.newBuilder().maximumSize(size).executor(Runnable::run).<Integer, Boolean>build();
-        int hits = 0;
-        for (int i = 0; i < trace.length; i++) {
-            if (cache.getIfPresent(trace[i]) == null) {
-                cache.put(trace[i], true);
-            } else if (i >= trace.length / 2) {
-                hits++;
-            }
+            });
+            SingleNode.expect(
+                    "the number of orders", (trace.length - 1) / REQUESTS_PER_OTHER_WRITE + 1L, orders.size());
+            var caffeine = Caffeine.newBuilder()
+                    .maximumSize(Math.max(leastCaffeineSize, (long) sizes.getAverage()))
+                    .executor(Runnable::run)
+                    .<Integer, Boolean>build();
+            Target baseline = new Target(key -> caffeine.getIfPresent(key) != null, key -> caffeine.put(key, true));
+            return Map.of(
+                    "entries", sizes.getAverage(), "hits", hits, "caffeine", hitPercentage(baseline, request -> {}));
         }
-        return hits;
+
+        private double hitPercentage(Target cache, IntConsumer afterRequest) {
+            int warmUp = trace.length / 2;
+            int hits = 0;
+            for (int i = 0; i < trace.length; i++) {
+                if (pattern.access(cache, trace[i], size) && i >= warmUp) {
+                    hits++;
+                }
+                afterRequest.accept(i);
+            }
+            return 100.0 * hits / (trace.length - warmUp);
+        }
     }
 }

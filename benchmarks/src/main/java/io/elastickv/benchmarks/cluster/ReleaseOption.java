@@ -1,4 +1,4 @@
-package io.elastickv.benchmarks;
+package io.elastickv.benchmarks.cluster;
 
 import java.io.File;
 import java.nio.file.Files;
@@ -9,7 +9,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
 /** The option that adds another build of Elastickv to a comparison. */
-final class ReleaseOption {
+public final class ReleaseOption {
 
     @Option(
             names = "--release",
@@ -20,7 +20,7 @@ final class ReleaseOption {
     private List<Path> jars = List.of();
 
     /** The JVM ignores a missing jar, and would then measure this build twice. */
-    static final class ExistingFile implements ITypeConverter<Path> {
+    public static final class ExistingFile implements ITypeConverter<Path> {
         @Override
         public Path convert(String name) {
             if (!Files.isRegularFile(Path.of(name))) {
@@ -30,17 +30,17 @@ final class ReleaseOption {
         }
     }
 
-    boolean isGiven() {
+    public boolean isGiven() {
         return !jars.isEmpty();
     }
 
     /** Returns the class path of a JVM that runs this build or the other build. */
-    String classPath(boolean other) {
+    public String classPath(boolean other) {
         return classPathWith(other ? jars : List.of());
     }
 
     /** Returns a class path on which the given jars replace the classes of this build. */
-    static String classPathWith(List<Path> jars) {
+    public static String classPathWith(List<Path> jars) {
         StringBuilder path = new StringBuilder();
         jars.forEach(jar -> path.append(jar).append(File.pathSeparator));
         return path + System.getProperty("java.class.path");
