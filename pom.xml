@@ -670,22 +670,6 @@
                     <version>2.9.3</version>
                 </plugin>
                 <plugin>
-                    <groupId>com.github.siom79.japicmp</groupId>
-                    <artifactId>japicmp-maven-plugin</artifactId>
-                    <version>0.27.0</version>
-                    <configuration>
-                        <parameter>
-                            <excludes>
-                                <exclude>io.elastickv.*.internal</exclude>
-                                <exclude>org.jgroups</exclude>
-                            </excludes>
-                            <onlyModified>true</onlyModified>
-                            <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
-                            <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
-                        </parameter>
-                    </configuration>
-                </plugin>
-                <plugin>
                     <groupId>org.codehaus.mojo</groupId>
                     <artifactId>flatten-maven-plugin</artifactId>
                     <version>1.7.3</version>
@@ -1004,7 +988,7 @@
         <profile>
             <id>release</id>
             <properties>
-                <revision>0.4.0</revision>
+                <revision>0.5.0</revision>
                 <!-- Deploys to a local folder with the layout and checksums of a Maven repository. Nothing is
                      uploaded. -->
                 <altDeploymentRepository>release::file:${maven.multiModuleProjectDirectory}/target/release</altDeploymentRepository>
@@ -1059,128 +1043,56 @@
                 </plugins>
             </build>
         </profile>
-        <!-- One profile per release, active in the modules that the release contained. See docs/internals/releasing.md. -->
+        <!-- Compares a library with each of its releases. Ant provides the loop, which japicmp's Maven plugin lacks. -->
         <profile>
-            <id>compatibility-4d3ea7a</id>
+            <id>compatibility</id>
             <activation>
                 <file>
-                    <exists>src/test/released/api-4d3ea7a.jar</exists>
+                    <exists>src/test/released</exists>
                 </file>
             </activation>
             <build>
                 <plugins>
                     <plugin>
-                        <groupId>com.github.siom79.japicmp</groupId>
-                        <artifactId>japicmp-maven-plugin</artifactId>
+                        <groupId>org.apache.maven.plugins</groupId>
+                        <artifactId>maven-antrun-plugin</artifactId>
+                        <dependencies>
+                            <dependency>
+                                <groupId>com.github.siom79.japicmp</groupId>
+                                <artifactId>japicmp</artifactId>
+                                <version>0.27.0</version>
+                            </dependency>
+                        </dependencies>
                         <executions>
                             <execution>
-                                <id>4d3ea7a</id>
+                                <id>japicmp</id>
                                 <phase>${japicmp.phase}</phase>
                                 <goals>
-                                    <goal>cmp</goal>
+                                    <goal>run</goal>
                                 </goals>
                                 <configuration>
-                                    <oldVersion>
-                                        <file>
-                                            <path>${project.basedir}/src/test/released/api-4d3ea7a.jar</path>
-                                        </file>
-                                    </oldVersion>
-                                </configuration>
-                            </execution>
-                        </executions>
-                    </plugin>
-                </plugins>
-            </build>
-        </profile>
-        <profile>
-            <id>compatibility-385b628a</id>
-            <activation>
-                <file>
-                    <exists>src/test/released/api-385b628a.jar</exists>
-                </file>
-            </activation>
-            <build>
-                <plugins>
-                    <plugin>
-                        <groupId>com.github.siom79.japicmp</groupId>
-                        <artifactId>japicmp-maven-plugin</artifactId>
-                        <executions>
-                            <execution>
-                                <id>385b628a</id>
-                                <phase>${japicmp.phase}</phase>
-                                <goals>
-                                    <goal>cmp</goal>
-                                </goals>
-                                <configuration>
-                                    <oldVersion>
-                                        <file>
-                                            <path>${project.basedir}/src/test/released/api-385b628a.jar</path>
-                                        </file>
-                                    </oldVersion>
-                                </configuration>
-                            </execution>
-                        </executions>
-                    </plugin>
-                </plugins>
-            </build>
-        </profile>
-        <profile>
-            <id>compatibility-d1ad5c86</id>
-            <activation>
-                <file>
-                    <exists>src/test/released/api-d1ad5c86.jar</exists>
-                </file>
-            </activation>
-            <build>
-                <plugins>
-                    <plugin>
-                        <groupId>com.github.siom79.japicmp</groupId>
-                        <artifactId>japicmp-maven-plugin</artifactId>
-                        <executions>
-                            <execution>
-                                <id>d1ad5c86</id>
-                                <phase>${japicmp.phase}</phase>
-                                <goals>
-                                    <goal>cmp</goal>
-                                </goals>
-                                <configuration>
-                                    <oldVersion>
-                                        <file>
-                                            <path>${project.basedir}/src/test/released/api-d1ad5c86.jar</path>
-                                        </file>
-                                    </oldVersion>
-                                </configuration>
-                            </execution>
-                        </executions>
-                    </plugin>
-                </plugins>
-            </build>
-        </profile>
-        <profile>
-            <id>compatibility-79717b2a</id>
-            <activation>
-                <file>
-                    <exists>src/test/released/api-79717b2a.jar</exists>
-                </file>
-            </activation>
-            <build>
-                <plugins>
-                    <plugin>
-                        <groupId>com.github.siom79.japicmp</groupId>
-                        <artifactId>japicmp-maven-plugin</artifactId>
-                        <executions>
-                            <execution>
-                                <id>79717b2a</id>
-                                <phase>${japicmp.phase}</phase>
-                                <goals>
-                                    <goal>cmp</goal>
-                                </goals>
-                                <configuration>
-                                    <oldVersion>
-                                        <file>
-                                            <path>${project.basedir}/src/test/released/api-79717b2a.jar</path>
-                                        </file>
-                                    </oldVersion>
+                                    <target>
+                                        <delete file="${project.build.directory}/japicmp.diff"/>
+                                        <apply executable="${java.home}/bin/java" failonerror="true" taskname="japicmp"
+                                               output="${project.build.directory}/japicmp.diff" append="true" logError="true">
+                                            <!-- .ci/run sets a class path in this variable, which would win over -cp. -->
+                                            <env key="_JAVA_OPTIONS" value="-XX:TieredStopAtLevel=1"/>
+                                            <arg value="-cp"/>
+                                            <arg pathref="maven.plugin.classpath"/>
+                                            <!-- The option only-incompatible would let source incompatibilities pass. -->
+                                            <arg line="japicmp.JApiCmp --only-modified --report-only-filename"/>
+                                            <arg line="--error-on-binary-incompatibility --error-on-source-incompatibility"/>
+                                            <arg line="--exclude io.elastickv.*.internal;org.jgroups"/>
+                                            <arg value="--old-classpath"/>
+                                            <arg pathref="maven.compile.classpath"/>
+                                            <arg value="--new-classpath"/>
+                                            <arg pathref="maven.compile.classpath"/>
+                                            <arg value="--new"/>
+                                            <arg file="${project.build.directory}/${project.build.finalName}.jar"/>
+                                            <arg value="--old"/>
+                                            <fileset dir="src/test/released" includes="*.jar"/>
+                                        </apply>
+                                    </target>
                                 </configuration>
                             </execution>
                         </executions>
