@@ -107,11 +107,12 @@ class CacheEvictionIT {
         var busy = open("busy", "");
         var quiet = open("quiet", "");
         fillTo(0.95);
-        IntStream.range(0, 40).forEach(i -> busy.put("k" + i, Bytes.copyOf(new byte[10_000])));
-        quiet.put("k", SMALL);
+        Bytes value = Bytes.copyOf(new byte[10_000]);
+        IntStream.range(0, 40).forEach(i -> busy.put("k" + i, value));
+        quiet.put("k", value);
 
         assertThat(stored("busy").size()).isLessThan(40);
-        assertThat(quiet.get("k")).isEqualTo(SMALL);
+        assertThat(quiet.get("k")).isEqualTo(value);
     }
 
     @Test
