@@ -96,9 +96,10 @@ public interface DistributedMap<K, V> {
      * Replaces the policy of this map. The cluster stores the policy, and all connected nodes apply it when this method
      * returns.
      *
-     * <p>Every write through a map object, also in a transaction, restarts the entry's time to live and time to idle.
-     * An expiry from {@link #withExpiry} or {@link #expire} takes precedence until the entry's next write. Existing
-     * entries get the policy's expiry with their next write, but a maximum size starts to evict at once.
+     * <p>Every write by a registered function or through a map object, also in a transaction, restarts the entry's time
+     * to live and time to idle. An expiry from {@link #withExpiry} or {@link #expire} takes precedence until the
+     * entry's next write. Existing entries get the policy's expiry with their next write, but a maximum size starts to
+     * evict at once.
      *
      * @param policy the new policy, or {@link MapPolicy#none()} to remove the policy
      * @throws UnsupportedOperationException if the implementation does not override this method
@@ -335,7 +336,8 @@ public interface DistributedMap<K, V> {
 
     /**
      * Returns a view of this map for code that expects a {@link ConcurrentMap}. The view returns copies of the stored
-     * values and compares values with {@code equals}. Its iterators are weakly consistent.
+     * values and compares values with {@code equals}. Its iterators are weakly consistent. Bulk removals from its
+     * values or entries remove only the values that they have tested. Its key set reads no values.
      *
      * @return a view that reads and writes this map
      */

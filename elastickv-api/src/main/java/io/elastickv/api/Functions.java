@@ -71,7 +71,7 @@ public interface Functions {
         Optional<Bytes> value();
 
         /**
-         * Sets the value. The key keeps its expiry.
+         * Sets the value. The key keeps its expiry, unless it belongs to a map whose {@link MapPolicy} sets one.
          *
          * @param value the new value
          */

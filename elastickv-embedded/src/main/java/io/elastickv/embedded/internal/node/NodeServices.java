@@ -43,6 +43,7 @@ import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.session.SessionLimits;
 import io.elastickv.embedded.internal.shared.CacheRoom;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
+import io.elastickv.embedded.internal.shared.ExpiryChecks;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.embedded.internal.topic.NodeMessages;
 import io.elastickv.embedded.internal.transaction.CallExecutor;
@@ -92,6 +93,7 @@ public final class NodeServices {
     final CacheRoom cacheRoom;
     private final LocalCaches caches;
     private final PolicyUpdates policyUpdates;
+    private final ExpiryChecks expiryChecks;
     private final Coordinators coordinators;
     private final Store store;
     private final BackupService backups;
@@ -142,11 +144,14 @@ public final class NodeServices {
         this.resolver = new Resolver(background);
         this.polls = new ChangePolls(background, callbacks.listening(), context.clusterId());
         this.messages = new NodeMessages(self, store, polls, context.rpc(), threads, application.subscribers());
-        MapPolicies policies = new MapPolicies(background, bounds, config.mapPolicies());
+        this.expiryChecks = new ExpiryChecks(new ExpiryChecks.Host(
+                store::nanoTime, context.clock(), store.direct()::after, store::callback, store::hasEnded));
+        MapPolicies policies =
+                new MapPolicies(background, bounds, config.mapPolicies(), expiryChecks, context.clusterId());
         this.policyUpdates = new PolicyUpdates(background, context.rpc(), peers::others, policies);
         backups.afterImport(() -> {
             if (store.isActive(ClusterFeature.MAP_POLICIES)) {
-                config.environment().join(policyUpdates.announce(store.deadlineNanos()));
+                config.environment().join(policyUpdates.afterImport());
             }
         });
         this.maps = new MapServices(
@@ -156,12 +161,12 @@ public final class NodeServices {
                 store,
                 context.threads().callbacks(),
                 key -> watch(key, true).on(threads));
-        NodeFunctions nodeFunctions =
-                new NodeFunctions(self, store, context.router(), context.rpc(), executor, application.bodies());
+        NodeFunctions nodeFunctions = new NodeFunctions(
+                self, store, context.router(), context.rpc(), executor, application.bodies(), this::mapOf);
         context.rpc().register(RpcMethods.CALL_FUNCTION, nodeFunctions.handler());
         this.functions = nodeFunctions;
         this.sets = new Sets(store, nodeFunctions);
-        this.internals = new StoreInternals(store, nodeFunctions);
+        this.internals = new StoreInternals(store, nodeFunctions, expiryChecks);
         this.queues = new NodeQueues(store, nodeFunctions, callbacks.functions(), application.handlers());
         this.inventory = new Inventory(
                 store,
@@ -210,6 +215,10 @@ public final class NodeServices {
     <P, S, V> PartitionedMap<P, S, V> partitionedMap(
             String name, Codec<P> partitionKeys, Codec<S> sortKeys, Codec<V> values) {
         return StorePartitionedMap.create(store, maps, name, partitionKeys, sortKeys, values);
+    }
+
+    private @Nullable StoreMap<Bytes, Bytes> mapOf(Bytes storeKey) {
+        return maps.mapOf(store, storeKey);
     }
 
     KeyWatch<Bytes, Bytes> watch(Bytes key, boolean exact) {
@@ -295,6 +304,10 @@ public final class NodeServices {
      * @param serving whether the node has been serving requests until now
      */
     public void close(boolean serving) {
+        if (serving) {
+            // A node that hands over its data calls this method twice, and serves reads in between.
+            context.config().environment().join(expiryChecks.finish());
+        }
         if (closed.getAndSet(true)) {
             return;
         }

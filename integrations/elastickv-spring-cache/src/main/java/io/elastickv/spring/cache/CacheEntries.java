@@ -133,31 +133,51 @@ final class CacheEntries implements BackgroundWrites.Target {
     }
 
     Found read(String key) {
-        return found(key, map.getVersioned(key));
+        Optional<Versioned<Bytes>> entry = map.getVersioned(key);
+        Found found = found(entry);
+        return keepAlive(key, entry, found).join() ? found(map.getVersioned(key)) : found;
     }
 
     CompletableFuture<Found> readAsync(String key) {
-        return map.async().getVersioned(key).thenApply(entry -> found(key, entry));
+        return map.async().getVersioned(key).thenCompose(entry -> {
+            Found found = found(entry);
+            CompletableFuture<Boolean> extension = keepAlive(key, entry, found);
+            return idleExpiry == null || !extension.getNow(true)
+                    ? completedFuture(found)
+                    : extension.thenComposeAsync(
+                            readAgain -> readAgain
+                                    ? map.async().getVersioned(key).thenApply(this::found)
+                                    : completedFuture(found),
+                            idleExpiry.callbacks());
+        });
     }
 
-    private Found found(String key, Optional<Versioned<Bytes>> entry) {
-        if (entry.isEmpty()) {
-            return ABSENT;
+    /** Makes the next read of a key also cover the hits of a near cache during an eighth of the time to idle. */
+    String coveringHits(String key) {
+        if (idleExpiry != null) {
+            idleExpiry.forgetCheck(map.storeKey(key));
         }
-        Found found = decode(entry.get().value(), entry.get().version());
-        if (idleExpiry != null && found.value != null) {
-            // The stored value normally contains the end of its time to live. If that deadline is missing, the entry
-            // was written with other cache settings, and the entry's expiry is left unchanged.
-            long deadlineMillis = settings.timeToLive().isPresent()
-                    ? NullableCodec.deadlineOf(entry.get().value()).orElse(0)
-                    : Long.MAX_VALUE;
-            idleExpiry.accessed(
-                    map.storeKey(key),
-                    settings.timeToIdle().orElseThrow(),
-                    found.version,
-                    () -> Duration.ofMillis(deadlineMillis - System.currentTimeMillis()));
+        return key;
+    }
+
+    private Found found(Optional<Versioned<Bytes>> entry) {
+        return entry.map(stored -> decode(stored.value(), stored.version())).orElse(ABSENT);
+    }
+
+    private CompletableFuture<Boolean> keepAlive(String key, Optional<Versioned<Bytes>> entry, Found found) {
+        if (idleExpiry == null || entry.isEmpty() || found.value == null) {
+            return IdleExpiry.SAFE;
         }
-        return found;
+        // The stored value normally contains the end of its time to live. If that deadline is missing, the entry
+        // was written with other cache settings, and the entry's expiry is left unchanged.
+        long deadlineMillis = settings.timeToLive().isPresent()
+                ? NullableCodec.deadlineOf(entry.get().value()).orElse(0)
+                : Long.MAX_VALUE;
+        return idleExpiry.accessed(
+                map.storeKey(key),
+                settings.timeToIdle().orElseThrow(),
+                entry.get(),
+                () -> Duration.ofMillis(deadlineMillis - System.currentTimeMillis()));
     }
 
     /**

@@ -10,7 +10,6 @@ import io.elastickv.api.NearCacheOptions;
 import io.elastickv.api.NearCacheStatistics;
 import io.elastickv.spring.cache.CacheEntries.Found;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +39,17 @@ final class NearReads implements BackgroundWrites.Target {
             this.found = found;
             this.unreported = unreported;
         }
+
+        Found reported(Found inCluster) {
+            if (inCluster.version() == 0) {
+                return inCluster;
+            }
+            unreported = false;
+            return found;
+        }
     }
+
+    private static final Value ABSENT = new Value(CacheEntries.ABSENT, false);
 
     private final CacheEntries entries;
     private final DistributedMap<Object, Value> map;
@@ -69,31 +78,22 @@ final class NearReads implements BackgroundWrites.Target {
 
     Found read(@Nullable Object key) {
         Object present = nonNull(key);
-        return found(present, cache().get(present));
+        Value value = cache().get(present).orElse(ABSENT);
+        return value.unreported ? value.reported(entries.read(keyToReport(present))) : value.found;
     }
 
     CompletableFuture<Found> readAsync(@Nullable Object key) {
         Object present = nonNull(key);
-        return cache().getAsync(present).thenApply(value -> found(present, value));
+        return cache().getAsync(present).thenCompose(cached -> {
+            Value value = cached.orElse(ABSENT);
+            return value.unreported
+                    ? entries.readAsync(keyToReport(present)).thenApply(value::reported)
+                    : CompletableFuture.completedFuture(value.found);
+        });
     }
 
     private Object nonNull(@Nullable Object key) {
         return key != null ? key : new MapKey(CacheKeys.text(null));
-    }
-
-    private Found found(Object key, Optional<Value> cached) {
-        if (cached.isEmpty()) {
-            return CacheEntries.ABSENT;
-        }
-        Value value = cached.get();
-        if (value.unreported) {
-            value.unreported = false;
-            // A hit in the near cache (this node's local copy) does not reset the entry's idle timeout in the cluster.
-            // So read the entry from the cluster too, just to reset that timeout. A failure of this read can be
-            // ignored: the local copy is reloaded regularly, and the first hit after each reload sends this read again.
-            var unused = entries.readAsync(textOf(entries, key));
-        }
-        return value.found;
     }
 
     void invalidate(String key) {
@@ -155,8 +155,8 @@ final class NearReads implements BackgroundWrites.Target {
         return open;
     }
 
-    private static String textOf(CacheEntries entries, Object key) {
-        return key instanceof MapKey converted ? converted.text : entries.keyOf(key);
+    private String keyToReport(Object key) {
+        return entries.coveringHits(key instanceof MapKey converted ? converted.text : entries.keyOf(key));
     }
 
     private record KeyCodec(CacheEntries entries, Codec<String> texts) implements Codec<Object> {

@@ -7,21 +7,17 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Condition;
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.api.KeyInfo;
+import io.elastickv.api.Versioned;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Queue;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -45,26 +41,27 @@ import org.jspecify.annotations.Nullable;
  * <p>Even a constantly read entry causes only about eight writes per time-to-idle period. After each extension of the
  * expiry, an eighth of that period must pass before the next extension is due.
  *
+ * <p>The check normally runs after the read has returned. If the entry could expire before its check, the reader must
+ * wait for the future that {@code accessed} returns. That future never fails. Its result is true if the entry may have
+ * expired meanwhile, in which case the reader reads the entry once more.
+ *
  * <p>A wrong clock on the reading node does not disturb the time to idle, because the shard that stores the entry
  * reports how much time is left.
  */
 public final class IdleExpiry {
-    private static final int REMEMBERED_KEYS = 4096;
-    private static final int CHECKS_IN_FLIGHT = 256;
-    private static final int WAITING_CHECKS = 32_768;
+    /** The result for a reader that need not wait. */
+    public static final CompletableFuture<Boolean> SAFE = CompletableFuture.completedFuture(false);
 
-    private record Check(Bytes key, long nanos) {}
+    private static final int REMEMBERED_KEYS = 4096;
+    private static final long MAX_MARGIN_MILLIS = 5_000;
+    private static final long CLOCK_ERROR_MILLIS = 20;
+    private static final long CACHE_WAIT_NANOS = 2_000_000_000L;
+
+    private record Check(Bytes key, Duration timeToIdle, long nanos, CompletableFuture<Boolean> tried) {}
 
     private final AsyncKeyValueStore store;
-    private final LongSupplier nanos;
+    private final ExpiryChecks queue;
     private final Function<Bytes, Duration> knownTimeToLive;
-    private final Semaphore inFlight = new Semaphore(CHECKS_IN_FLIGHT);
-    private final Queue<Bytes> waiting = new LinkedBlockingQueue<>(WAITING_CHECKS);
-
-    /** The latest extension of each waiting key, so that a key waits only once. */
-    private final Map<Bytes, Function<KeyInfo, CompletableFuture<Boolean>>> extensions = new ConcurrentHashMap<>();
-
-    private final AtomicInteger startRequests = new AtomicInteger();
 
     /**
      * Remembers when the expiry of each key was last checked. The array is indexed by the key's hash code. A collision
@@ -74,18 +71,30 @@ public final class IdleExpiry {
 
     public IdleExpiry(ElastickvNode node) {
         this(
-                node.store().async(),
-                System::nanoTime,
+                NodeInternals.find(node)
+                        .map(NodeInternals::directStore)
+                        .orElseGet(() -> node.store().async()),
+                NodeInternals.find(node).flatMap(NodeInternals::expiryChecks).orElseGet(IdleExpiry::queueWithoutTimer),
                 key -> NodeInternals.find(node)
                         .map(internals -> internals.timeToLiveUnderLease(key))
                         .orElse(Duration.ZERO));
     }
 
     /** Creates an instance whose {@code knownTimeToLive} works like {@link NodeInternals#timeToLiveUnderLease}. */
-    public IdleExpiry(AsyncKeyValueStore store, LongSupplier nanos, Function<Bytes, Duration> knownTimeToLive) {
+    public IdleExpiry(AsyncKeyValueStore store, ExpiryChecks queue, Function<Bytes, Duration> knownTimeToLive) {
         this.store = store;
-        this.nanos = nanos;
+        this.queue = queue;
         this.knownTimeToLive = knownTimeToLive;
+    }
+
+    private static ExpiryChecks queueWithoutTimer() {
+        return new ExpiryChecks(new ExpiryChecks.Host(
+                System::nanoTime, System::currentTimeMillis, (nanos, task) -> () -> {}, Runnable::run, () -> true));
+    }
+
+    /** Returns how long before an entry's expiry the readers begin to wait for the extension. */
+    public static long marginMillis(Duration timeToIdle) {
+        return Math.min(MAX_MARGIN_MILLIS, TimeUnit.MILLISECONDS.convert(timeToIdle) / 2);
     }
 
     /** Returns how long an entry is stored after a write or an extension. */
@@ -99,9 +108,25 @@ public final class IdleExpiry {
         return entry.timeToLive().filter(left -> left.compareTo(enough) >= 0).isEmpty();
     }
 
-    /** Extends the expiry of one version of an entry if necessary, to at most the time that {@code limit} supplies. */
+    /** Extends the expiry of one version of an entry if necessary, for a reader that does not wait. */
     public void accessed(Bytes key, Duration timeToIdle, long version, Supplier<Duration> limit) {
-        accessed(key, timeToIdle, current -> {
+        var unused = accessed(key, timeToIdle, Optional.empty(), extension(key, timeToIdle, version, limit));
+    }
+
+    /**
+     * Extends the expiry of a cache's entry if necessary, to at most the time that {@code limit} supplies. The future
+     * completes within two seconds, on a thread that must not run the application's code. See {@link #callbacks}.
+     */
+    public CompletableFuture<Boolean> accessed(
+            Bytes key, Duration timeToIdle, Versioned<?> entry, Supplier<Duration> limit) {
+        return within(
+                CACHE_WAIT_NANOS,
+                accessed(key, timeToIdle, entry.expiresAt(), extension(key, timeToIdle, entry.version(), limit)));
+    }
+
+    private Function<KeyInfo, CompletableFuture<Boolean>> extension(
+            Bytes key, Duration timeToIdle, long version, Supplier<Duration> limit) {
+        return current -> {
             Duration wanted = Collections.min(List.of(limit.get(), lifetime(timeToIdle)));
             return wanted.toMillis() < 1 || !isDue(current, wanted, timeToIdle)
                     ? CompletableFuture.completedFuture(false)
@@ -110,63 +135,88 @@ public final class IdleExpiry {
                                     .expire(key, wanted)
                                     .build())
                             .thenApply(BatchResult::applied);
-        });
+        };
     }
 
     /**
-     * Passes the metadata of an entry to {@code extension} in the background, unless the entry was checked recently. If
-     * the extension fails, the next read of the entry tries again.
+     * Passes the metadata of an entry to {@code extension} in the background, unless the entry was checked recently.
+     *
+     * @param expiresAt the expiry that the reader has seen. If it is empty, the reader need not wait.
+     * @throws io.elastickv.api.OverloadedException if the node has no memory for the check
      */
-    public void accessed(Bytes key, Duration timeToIdle, Function<KeyInfo, CompletableFuture<Boolean>> extension) {
-        int index = indexOf(key);
-        Check last = checks.get(index);
-        long now = nanos.getAsLong();
-        if (last != null && last.key.equals(key) && now - last.nanos < TimeUnit.NANOSECONDS.convert(timeToIdle) / 8) {
-            return;
+    public CompletableFuture<Boolean> accessed(
+            Bytes key,
+            Duration timeToIdle,
+            Optional<Instant> expiresAt,
+            Function<KeyInfo, CompletableFuture<Boolean>> extension) {
+        Check last = checks.get(indexOf(key));
+        long now = queue.host.nanos().getAsLong();
+        if (last == null
+                || !last.key.equals(key)
+                || !last.timeToIdle.equals(timeToIdle)
+                || now - last.nanos >= TimeUnit.NANOSECONDS.convert(timeToIdle) / 8) {
+            long idleMillis = TimeUnit.MILLISECONDS.convert(timeToIdle);
+            // Reads under a lease are faster than background checks, and would fill the queue.
+            CompletableFuture<Boolean> tried = knownTimeToLive.apply(key).toMillis() - idleMillis > idleMillis / 8
+                    ? SAFE
+                    : queue.submit(
+                            this,
+                            key,
+                            expiresAt.map(Instant::toEpochMilli).orElseGet(this::wallMillis),
+                            wallMillis() + idleMillis,
+                            () -> check(key, extension));
+            last = new Check(key, timeToIdle, now, tried);
+            checks.set(indexOf(key), last);
+        } else if (last.tried.isDone()) {
+            return SAFE;
         }
-        checks.set(index, new Check(key, now));
-        // Reads under a lease are faster than background checks, and would crowd the due entries out of the queue.
-        long idleMillis = TimeUnit.MILLISECONDS.convert(timeToIdle);
-        if (knownTimeToLive.apply(key).toMillis() - idleMillis > idleMillis / 8) {
-            return;
-        }
-        if (extensions.put(key, extension) == null && !waiting.offer(key)) {
-            extensions.remove(key);
-            checks.set(index, null);
-        }
-        startChecks();
+        return expiresAt.isEmpty() ? SAFE : waitIfLate(last.tried, expiresAt.get(), marginMillis(timeToIdle));
     }
 
-    /** Returns whether so many checks are waiting that readers should slow down. */
-    public boolean isBehind() {
-        return waiting.size() > WAITING_CHECKS / 2;
+    /** Like {@code accessed}, for an entry whose time to idle {@code check} has yet to find out. */
+    public CompletableFuture<Boolean> accessedEarly(
+            Bytes key, Instant expiresAt, Supplier<CompletableFuture<Boolean>> check) {
+        long expiresMillis = expiresAt.toEpochMilli();
+        return waitIfLate(queue.submit(this, key, expiresMillis, expiresMillis, check), expiresAt, MAX_MARGIN_MILLIS);
+    }
+
+    /** Passes the metadata of an entry to {@code extension}, if the entry exists. */
+    public CompletableFuture<Boolean> check(Bytes key, Function<KeyInfo, CompletableFuture<Boolean>> extension) {
+        return store.metadata(key).thenCompose(found -> found.map(extension).orElse(SAFE));
+    }
+
+    /** Makes the next read of a key check the expiry, so that the entry is safe for an eighth longer than necessary. */
+    public void forgetCheck(Bytes key) {
+        checks.set(indexOf(key), null);
+    }
+
+    /** Limits a reader's wait. The check continues in the background when the time is over. */
+    public CompletableFuture<Boolean> within(long nanos, CompletableFuture<Boolean> wait) {
+        if (!wait.isDone()) {
+            var unused = wait.thenRun(queue.host.timer().after(Math.max(0, nanos), () -> wait.complete(false)));
+        }
+        return wait;
+    }
+
+    /** Returns the executor on which an asynchronous reader continues after a wait. */
+    public Executor callbacks() {
+        return queue.host.callbacks();
+    }
+
+    /** Returns the time of the clock to which expiries refer. */
+    public long wallMillis() {
+        return queue.host.wallMillis().getAsLong();
+    }
+
+    private CompletableFuture<Boolean> waitIfLate(
+            CompletableFuture<Boolean> tried, Instant expiresAt, long marginMillis) {
+        long expiresMillis = expiresAt.toEpochMilli();
+        return tried.isDone() || queue.lagsBehind(expiresMillis - wallMillis() - marginMillis)
+                ? tried.thenApply(done -> wallMillis() >= expiresMillis - CLOCK_ERROR_MILLIS)
+                : SAFE;
     }
 
     private static int indexOf(Bytes key) {
         return key.hashCode() & (REMEMBERED_KEYS - 1);
-    }
-
-    private void check(Bytes key) {
-        var extension = Objects.requireNonNull(extensions.remove(key));
-        var unused = store.metadata(key)
-                .thenCompose(found -> found.map(extension).orElse(CompletableFuture.completedFuture(false)))
-                .whenComplete((extended, failure) -> {
-                    inFlight.release();
-                    if (failure != null) {
-                        checks.set(indexOf(key), null);
-                    }
-                    startChecks();
-                });
-    }
-
-    /** Starts waiting checks on one thread at a time, so that checks that end at once cause no recursion. */
-    private void startChecks() {
-        if (startRequests.getAndIncrement() == 0) {
-            do {
-                while (!waiting.isEmpty() && inFlight.tryAcquire()) {
-                    check(waiting.remove());
-                }
-            } while (startRequests.decrementAndGet() > 0);
-        }
     }
 }

@@ -73,6 +73,9 @@ public interface NodeInternals {
     /** Returns a key's remaining time to live if the key has one and a read lease covers the key, or else zero. */
     Duration timeToLiveUnderLease(Bytes key);
 
+    /** Returns the node's queue for extending the expiry of entries that were read. */
+    Optional<ExpiryChecks> expiryChecks();
+
     /** The operations of a transaction that only this project's modules use. */
     interface InternalTransaction {
         /** See {@link NodeInternals#allowOnFullNode}. */

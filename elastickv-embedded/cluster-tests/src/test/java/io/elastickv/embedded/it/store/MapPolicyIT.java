@@ -17,6 +17,7 @@ import io.elastickv.embedded.internal.shared.NodeInternals;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
@@ -155,6 +156,48 @@ final class MapPolicyIT extends ServicesFixture {
         node.backups().importFrom(directory.resolve("backup"), ImportMode.OVER_EXISTING, PATIENCE);
         assertThat(IntStream.range(0, maps.get()))
                 .allMatch(i -> numbers(client, "m" + i).policy().equals(HOUR));
+    }
+
+    @Test
+    void functionsApplyTheExpiryAndTheSizeUnlessTheyChooseAnExpiry() {
+        var map = numbers(client, "function:%");
+        map.setPolicy(HOUR.withMaxSize(50));
+        client.functions().register("set", (entry, value) -> {
+            entry.set(value);
+            return value;
+        });
+        client.functions().registerTransaction("fill", (transaction, keys, value) -> {
+            keys.forEach(key -> transaction.put(key, value));
+            transaction.put(keys.get(0), value, Expiry.never());
+            return value;
+        });
+
+        client.functions().call("set", map.storeKey("one"), b("1"));
+        client.functions()
+                .transact("fill", List.of(map.storeKey("never"), map.storeKey("two"), b("ekv:map::k")), b("1"));
+        assertThat(minutesLeft(map.storeKey("one"))).isBetween(50L, 60L);
+        assertThat(minutesLeft(map.storeKey("two"))).isBetween(50L, 60L);
+        assertThat(minutesLeft(map.storeKey("never"))).isNegative();
+        assertThat(minutesLeft(b("ekv:map::k"))).isNegative();
+
+        client.functions()
+                .transact(
+                        "fill", entries(90).keySet().stream().map(map::storeKey).toList(), b("1"));
+        await().atMost(PATIENCE).until(() -> map.size() <= 50);
+    }
+
+    @Test
+    void functionsAndAFailedPutIfAbsentCountAsReads() {
+        var map = numbers(client, "peeked");
+        map.setPolicy(HOUR);
+        map.putAll(entries(2));
+        map.setPolicy(MapPolicy.none().withTimeToIdle(Duration.ofHours(8)));
+        client.functions().register("peek", (entry, argument) -> entry.value().orElseThrow());
+
+        client.functions().call("peek", map.storeKey("k0"), Bytes.empty());
+        map.putIfAbsent("k1", 7L);
+        await().atMost(PATIENCE)
+                .until(() -> minutesLeft(map.storeKey("k0")) > 60 && minutesLeft(map.storeKey("k1")) > 60);
     }
 
     @Test

@@ -10,8 +10,10 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.codec.ByteReader;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.transaction.Bookkeeping;
 import io.elastickv.embedded.internal.transaction.CallExecutor;
 import io.elastickv.embedded.internal.transaction.KeyEntry;
+import io.elastickv.embedded.internal.transaction.TransactionalMap;
 import io.elastickv.embedded.internal.transport.Responder;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -34,8 +36,10 @@ final class FunctionRunner {
     private final Store store;
     private final CallExecutor executor;
     private final Executor threads;
+    private final TransactionalMap.Finder maps;
 
-    FunctionRunner(Store store, CallExecutor executor, Executor threads) {
+    FunctionRunner(Store store, CallExecutor executor, Executor threads, TransactionalMap.Finder maps) {
+        this.maps = maps;
         this.store = store;
         this.executor = executor;
         this.threads = threads;
@@ -70,6 +74,9 @@ final class FunctionRunner {
     }
 
     private Bytes apply(FunctionRequest request, Transaction transaction) {
+        if (!request.internal()) { // Redis commands define the expiry of their keys themselves.
+            Bookkeeping.applyPolicies(transaction, maps);
+        }
         try {
             Bytes result = request.transactional()
                     ? Objects.requireNonNull(transactionFunctions.get(request.name()))
@@ -79,8 +86,10 @@ final class FunctionRunner {
             ApiMapping.checkValue(Objects.requireNonNull(result, "the function returned null"));
             return result;
         } catch (Throwable e) { // Functions written in other JVM languages can throw checked exceptions.
-            if (request.transactional() && (e instanceof UnavailableException || e instanceof OverloadedException)) {
-                throw e; // A read of the transaction has failed, which is not the function's fault.
+            boolean mayRead =
+                    request.transactional() || maps.mapOf(request.keys().get(0)) != null;
+            if (mayRead && (e instanceof UnavailableException || e instanceof OverloadedException)) {
+                throw e; // A read of a key or a policy has failed, which is not the function's fault.
             }
             LOG.debug("function {} threw an exception", request.name(), e);
             throw ApiMapping.invalid("function " + request.name() + " has thrown " + e);

@@ -11,6 +11,7 @@ import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.routing.Router;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.transaction.CallExecutor;
+import io.elastickv.embedded.internal.transaction.TransactionalMap;
 import io.elastickv.embedded.internal.transaction.Transactions;
 import io.elastickv.embedded.internal.transport.Rpc;
 import io.elastickv.embedded.internal.transport.RpcHandler;
@@ -37,9 +38,16 @@ public final class NodeFunctions implements Functions {
      *
      * @param threads runs the functions
      */
-    public NodeFunctions(String self, Store store, Router router, Rpc peers, CallExecutor executor, Executor threads) {
+    public NodeFunctions(
+            String self,
+            Store store,
+            Router router,
+            Rpc peers,
+            CallExecutor executor,
+            Executor threads,
+            TransactionalMap.Finder maps) {
         this.store = store;
-        this.runner = new FunctionRunner(store, executor, threads);
+        this.runner = new FunctionRunner(store, executor, threads, maps);
         CallChannels channels = new CallChannels(store.scheduler().randomId());
         this.context =
                 new RoutedCall.Context(self, store.direct(), peers, new FunctionRoutes(router), runner, channels);

@@ -14,6 +14,7 @@ import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.function.NodeFunctions;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
+import io.elastickv.embedded.internal.shared.ExpiryChecks;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.embedded.internal.shared.SlotScans;
@@ -32,8 +33,14 @@ public final class StoreInternals implements NodeInternals, SlotScans {
     private final Store store;
     private final NodeFunctions functions;
     private final ChangeWaits waits;
+    private final @Nullable ExpiryChecks expiryChecks;
 
     public StoreInternals(Store store, NodeFunctions functions) {
+        this(store, functions, null);
+    }
+
+    public StoreInternals(Store store, NodeFunctions functions, @Nullable ExpiryChecks expiryChecks) {
+        this.expiryChecks = expiryChecks;
         this.store = store;
         this.functions = functions;
         this.waits = new ChangeWaits(store);
@@ -70,6 +77,11 @@ public final class StoreInternals implements NodeInternals, SlotScans {
     @Override
     public Duration timeToLiveUnderLease(Bytes key) {
         return store.leasedReads().timeToLive(key);
+    }
+
+    @Override
+    public Optional<ExpiryChecks> expiryChecks() {
+        return Optional.ofNullable(expiryChecks);
     }
 
     @Override

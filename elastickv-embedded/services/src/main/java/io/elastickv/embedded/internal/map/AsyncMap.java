@@ -6,6 +6,8 @@ import io.elastickv.api.Bytes;
 import io.elastickv.api.Condition;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Expiry;
+import io.elastickv.api.KeyInfo;
+import io.elastickv.api.MultiGetResult;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.Transaction;
@@ -16,6 +18,7 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.command.query.SlotQuery.Entries.Detail;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.shared.IdleExpiry;
 import io.elastickv.embedded.internal.transaction.CallExecutor;
 import io.elastickv.embedded.internal.watch.MapPages;
 import java.util.ArrayList;
@@ -75,18 +78,38 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
 
     @Override
     public CompletableFuture<Optional<Versioned<V>>> getVersioned(K key) {
-        return onKey(
-                key,
-                at -> raw.get(at)
-                        .thenApply(found -> map.recordRead(at, found).map(stored -> format.versioned(at, stored))));
+        return onKey(key, at -> read(at).thenApply(found -> found.map(stored -> format.versioned(at, stored))));
+    }
+
+    CompletableFuture<Optional<VersionedValue>> read(Bytes at) {
+        return read(from -> from.get(at), found -> map.recordRead(at, found.flatMap(VersionedValue::expiresAt)));
+    }
+
+    /** Runs a read by key, and restarts the time to idle as {@link IdleExpiry} describes. */
+    private <T> CompletableFuture<T> read(
+            Function<AsyncKeyValueStore, CompletableFuture<T>> query, Function<T, CompletableFuture<Boolean>> record) {
+        long deadlineNanos = store.deadlineNanos();
+        return query.apply(raw)
+                .thenCompose(found -> map.awaitExtension(store, record.apply(found), deadlineNanos)
+                        .thenCompose(readAgain -> readAgain
+                                ? query.apply(store.until(deadlineNanos).async())
+                                : CompletableFuture.completedFuture(found)));
+    }
+
+    private CompletableFuture<Boolean> recordAll(List<Bytes> keys, MultiGetResult found) {
+        return Futures.all(keys.stream()
+                        .map(at -> map.recordRead(
+                                at, Optional.ofNullable(found.values().get(at)).flatMap(VersionedValue::expiresAt)))
+                        .filter(extension -> extension.getNow(true)))
+                .thenApply(readAgain -> readAgain.contains(true));
     }
 
     @Override
     public CompletableFuture<Boolean> containsKey(K key) {
         return onKey(
                 key,
-                at -> raw.metadata(at)
-                        .thenApply(found -> map.recordRead(at, found).isPresent()));
+                at -> read(from -> from.metadata(at), found -> map.recordRead(at, found.flatMap(KeyInfo::expiresAt)))
+                        .thenApply(Optional::isPresent));
     }
 
     @Override
@@ -95,9 +118,7 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
     }
 
     private CompletableFuture<Map<K, V>> readAll(List<Bytes> keys) {
-        return raw.getAll(keys).thenApply(found -> {
-            keys.forEach(
-                    at -> map.recordRead(at, Optional.ofNullable(found.values().get(at))));
+        return read(from -> from.getAll(keys), found -> recordAll(keys, found)).thenApply(found -> {
             Map<K, V> values = new LinkedHashMap<>();
             found.values().forEach((at, stored) -> values.put(format.key(at), format.value(at, stored.value())));
             return values;
@@ -139,7 +160,14 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
 
     @Override
     public CompletableFuture<Boolean> compareAndSet(K key, long expectedVersion, V value) {
-        return onKey(key, at -> write(at, value, ifVersion(expectedVersion))).thenApply(WriteResult::applied);
+        return onKey(
+                key,
+                at -> write(at, value, ifVersion(expectedVersion)).thenApply(result -> {
+                    if (!result.applied() && expectedVersion == 0) {
+                        map.keepAlive(at); // The caller has learned that the entry exists.
+                    }
+                    return result.applied();
+                }));
     }
 
     @Override
@@ -270,7 +298,7 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
      * key has changed, the update joins the queue and runs again.
      */
     private CompletableFuture<Optional<V>> update(Bytes at, UnaryOperator<Optional<V>> function) {
-        map.recordRead(at, Optional.empty()); // The write restarts the time to idle, so the read need not extend it.
+        map.recordUse(at); // The write restarts the time to idle, so the read need not extend it.
         long deadlineNanos = store.deadlineNanos();
         CompletableFuture<Optional<V>> result = new CompletableFuture<>();
         Supplier<CompletableFuture<Optional<V>>> inTurn = () -> {

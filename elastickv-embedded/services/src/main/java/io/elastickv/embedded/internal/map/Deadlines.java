@@ -16,10 +16,13 @@ import io.elastickv.api.WriteResult;
 import io.elastickv.embedded.internal.client.call.Call;
 import io.elastickv.embedded.internal.client.call.MultiKeyCalls;
 import io.elastickv.embedded.internal.codec.ByteWriter;
+import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.shared.FullNode;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.embedded.internal.shared.IdleExpiry;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -85,7 +88,24 @@ final class Deadlines {
                     Batch.builder().require(at, Condition.unchanged(entry)).expire(at, end);
             deadline.ifPresent(millis -> batch.put(
                     key, Codecs.int64().encode(millis), PutOptions.defaults().expiry(end)));
-            return store.execute(batch.build()).thenApply(BatchResult::applied);
+            return store.execute(batch.build())
+                    .thenApply(BatchResult::applied)
+                    .exceptionallyCompose(failure -> deadline.isPresent() && FullNode.isRefusal(Futures.cause(failure))
+                            ? extendFromReserve(store, at, entry, end, deadline.get())
+                            : CompletableFuture.failedFuture(failure));
+        });
+    }
+
+    /** Extends an expiry although a node is full. Only a transaction can store the deadline in the node's reserve. */
+    private static CompletableFuture<Boolean> extendFromReserve(
+            AsyncKeyValueStore store, Bytes at, KeyInfo entry, Expiry end, long deadlineMillis) {
+        return store.transact(List.of(keyOf(at)), transaction -> {
+            if (!transaction.metadata(at).map(Condition::unchanged).equals(Optional.of(Condition.unchanged(entry)))) {
+                return false;
+            }
+            FullNode.allowReserve(transaction);
+            transaction.put(keyOf(at), Codecs.int64().encode(deadlineMillis), end);
+            return transaction.expire(at, end);
         });
     }
 }

@@ -9,22 +9,24 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Iterates over the entries of a map that have a prefix, one page at a time. After a failure, the caller may continue
  * with the same iterator.
  */
-final class EntryIterator<K, V> implements Iterator<Map.Entry<K, V>> {
+final class EntryIterator<T> implements Iterator<T> {
     private final Store store;
-    private final MapFormat<K, V> format;
+    private final BiFunction<Bytes, VersionedValue, T> decode;
     private Iterator<Map.Entry<Bytes, VersionedValue>> page = Collections.emptyIterator();
     private EntryPage.@Nullable Source source;
 
-    EntryIterator(Store store, MapFormat<K, V> format, byte[] prefix) {
+    EntryIterator(
+            Store store, byte[] prefix, SlotQuery.Entries.Detail detail, BiFunction<Bytes, VersionedValue, T> decode) {
         this.store = store;
-        this.format = format;
-        this.source = EntryPage.ofMap(prefix, SlotQuery.Entries.Detail.VALUES);
+        this.decode = decode;
+        this.source = EntryPage.ofMap(prefix, detail);
     }
 
     @Override
@@ -38,13 +40,11 @@ final class EntryIterator<K, V> implements Iterator<Map.Entry<K, V>> {
     }
 
     @Override
-    public Map.Entry<K, V> next() {
+    public T next() {
         if (!hasNext()) {
             throw new NoSuchElementException();
         }
         Map.Entry<Bytes, VersionedValue> entry = page.next();
-        return Map.entry(
-                format.key(entry.getKey()),
-                format.value(entry.getKey(), entry.getValue().value()));
+        return decode.apply(entry.getKey(), entry.getValue());
     }
 }

@@ -2,6 +2,7 @@ package io.elastickv.embedded.internal.map;
 
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
+import io.elastickv.api.Codecs;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.Versioned;
 import io.elastickv.api.VersionedValue;
@@ -13,6 +14,7 @@ import io.elastickv.embedded.internal.watch.Decoder;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Converts between the entries of one map and the keys and values of the store. */
 public final class MapFormat<K, V> implements Decoder<K, V> {
@@ -35,6 +37,17 @@ public final class MapFormat<K, V> implements Decoder<K, V> {
         this.values = Objects.requireNonNull(values, "values");
     }
 
+    /** Returns the untyped format of the map that contains a key of the store, or null if there is no such map. */
+    static @Nullable MapFormat<Bytes, Bytes> ofKey(Bytes storeKey) {
+        byte[] key = UnsafeBytes.array(storeKey);
+        String name = ReservedKeys.isOfMap(key) && ReservedKeys.groupLength(key) > 0 ? ReservedKeys.mapName(key) : "";
+        if (name.isEmpty() || name.length() > MAX_NAME_LENGTH) {
+            return null;
+        }
+        MapFormat<Bytes, Bytes> format = new MapFormat<>(name, Codecs.bytes(), Codecs.bytes());
+        return ReservedKeys.startsWith(key, format.prefix) ? format : null;
+    }
+
     Bytes storeKey(K key) {
         return withPrefix(UnsafeBytes.array(keys.encodeKey(Objects.requireNonNull(key, "key"))));
     }
@@ -53,7 +66,11 @@ public final class MapFormat<K, V> implements Decoder<K, V> {
     }
 
     RangeFormat<K, V> ranges(Codec<K> bounds) {
-        return new RangeFormat<>(prefix, bounds, (at, stored) -> Map.entry(key(at), value(at, stored.value())));
+        return new RangeFormat<>(prefix, bounds, this::entry);
+    }
+
+    Map.Entry<K, V> entry(Bytes storeKey, VersionedValue stored) {
+        return Map.entry(key(storeKey), value(storeKey, stored.value()));
     }
 
     /** @param role names the kind of key in the error message */

@@ -11,13 +11,16 @@ import io.elastickv.embedded.internal.client.call.Call;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.eviction.SizeBounds;
 import io.elastickv.embedded.internal.shared.CacheRoom;
+import io.elastickv.embedded.internal.shared.ExpiryChecks;
 import io.elastickv.embedded.internal.shared.IdleExpiry;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -36,19 +39,24 @@ public final class MapPolicies {
 
     private static final long LEAST_TIMEOUT_NANOS = 500_000_000L;
 
-    private static final long READ_PAUSE_NANOS = 1_000_000L;
-
     private final Store store;
     private final SizeBounds bounds;
-    private final IdleExpiry idleExpiry;
+    final IdleExpiry idleExpiry;
+    private final Supplier<String> clusterId;
     private volatile String problem = "no shard has answered";
     final CallGate gate = new CallGate(() -> "the node could not read the map policies yet: " + problem);
 
-    /** Records the reads from before the first table. At the gate, they would take the room of writes. */
+    /** The reads from before the first table, which may count for eviction. */
     private final Queue<Runnable> earlyReads = new LinkedBlockingQueue<>(32_768);
 
     /** The policies from the builder that are not stored yet. They override the table on this node. */
     final Map<String, MapPolicy> configured;
+
+    /** The maps that the builder has named. */
+    private final Set<String> mapsInSettings;
+
+    /** Is incomplete while the rules may be outdated. If a load fails, the future fails and is replaced. */
+    private volatile CompletableFuture<Boolean> upToDate = new CompletableFuture<>();
 
     private volatile @Nullable Bytes table;
     private volatile @Nullable Map<String, MapRule> rules;
@@ -59,10 +67,17 @@ public final class MapPolicies {
     @GuardedBy("this")
     private long loads;
 
-    public MapPolicies(Store store, SizeBounds bounds, Map<String, MapPolicy> configured) {
+    public MapPolicies(
+            Store store,
+            SizeBounds bounds,
+            Map<String, MapPolicy> configured,
+            ExpiryChecks expiryChecks,
+            Supplier<String> clusterId) {
+        this.clusterId = clusterId;
+        this.mapsInSettings = Set.copyOf(configured.keySet());
         this.store = store.patient();
         this.bounds = bounds;
-        this.idleExpiry = new IdleExpiry(this.store.async(), store::nanoTime, store.leasedReads()::timeToLive);
+        this.idleExpiry = new IdleExpiry(this.store.async(), expiryChecks, store.leasedReads()::timeToLive);
         this.configured = new ConcurrentHashMap<>(configured);
     }
 
@@ -94,10 +109,10 @@ public final class MapPolicies {
         return whenKnown(by, at, 0, () -> (requests, deadlineNanos, completion) -> completion.success(true));
     }
 
-    /** Records the read of a key for the map's eviction and time to idle. Never blocks. */
-    void recordRead(String map, Bytes at, boolean found) {
+    /** Records the read of a key for the map's eviction. */
+    void recordUse(String map, Bytes at) {
         if (rules == null) {
-            earlyReads.offer(() -> recordRead(map, at, found));
+            earlyReads.offer(() -> recordUse(map, at));
             load(PolicyTable.copyNear(at), store.deadlineNanos());
             return;
         }
@@ -105,21 +120,65 @@ public final class MapPolicies {
         if (rule.bound() != null && !CacheRoom.isCache(map)) {
             bounds.used(at);
         }
-        if (found && rule.timeToIdle() != null) {
-            idleExpiry.accessed(
-                    at, rule.timeToIdle(), entry -> Deadlines.extend(store.async(), at, entry, rule.policy()));
-        }
     }
 
-    /** Delays a blocking read while the extensions of expiries lag, because reads under a lease would outrun them. */
-    void paceRead(String map) {
-        if (idleExpiry.isBehind() && ruleOf(map).timeToIdle() != null) {
-            store.await(false, here -> {
-                CompletableFuture<Boolean> over = new CompletableFuture<>();
-                here.after(READ_PAUSE_NANOS, () -> over.complete(true));
-                return over;
-            });
+    /**
+     * Restarts the time to idle of an entry. Never blocks, and returns a future as {@link IdleExpiry} describes.
+     *
+     * @param expiresAt the entry's expiry, or empty if the reader does not know it
+     */
+    CompletableFuture<Boolean> keepAlive(String map, Bytes at, Optional<Instant> expiresAt) {
+        if (!upToDate.isDone() && expiresAt.isPresent()) {
+            return idleExpiry.accessedEarly(at, expiresAt.get(), () -> checkWhenKnown(map, at));
         }
+        MapRule rule = ruleOf(map);
+        return rule.timeToIdle() == null
+                ? IdleExpiry.SAFE
+                : idleExpiry.accessed(
+                        at,
+                        rule.timeToIdle(),
+                        expiresAt,
+                        entry -> Deadlines.extend(store.async(), at, entry, rule.policy()));
+    }
+
+    /** Does not use the gate, where reads would take the room of writes. */
+    private CompletableFuture<Boolean> checkWhenKnown(String map, Bytes at) {
+        CompletableFuture<Boolean> known = upToDate;
+        if (!known.isDone()) {
+            load(PolicyTable.copyNear(at), store.deadlineNanos());
+        }
+        return known.thenCompose(loaded -> {
+            MapRule rule = ruleOf(map);
+            return rule.timeToIdle() == null
+                    ? IdleExpiry.SAFE
+                    : idleExpiry.check(at, entry -> Deadlines.extend(store.async(), at, entry, rule.policy()));
+        });
+    }
+
+    /** Decodes a stored table, and puts back the policies from settings that the table has lost. */
+    PolicyTable repaired(@Nullable Bytes stored) {
+        Bytes known = table;
+        PolicyTable result = PolicyTable.decode(stored == null ? known : stored);
+        result.keepSettings(PolicyTable.decode(known), clusterId.get(), mapsInSettings);
+        return result;
+    }
+
+    /** Returns a stored table with new policies for some maps. */
+    Bytes changed(@Nullable Bytes stored, Map<String, MapPolicy> changes) {
+        PolicyTable result = repaired(stored);
+        changes.forEach((map, policy) ->
+                result.change(map, policy, mapsInSettings.contains(map), clusterId.get(), idleExpiry.wallMillis()));
+        return result.encode();
+    }
+
+    /** Remembers a table that this node has stored, because the table may be deleted before the node reads it. */
+    synchronized void remember(Bytes stored) {
+        table = repaired(stored).encode();
+    }
+
+    /** Starts to evict entries from all maps that exceed their maximum sizes. */
+    void enforceMaxSizes() {
+        PolicyTable.decode(table).policies().keySet().forEach(this::enforceMaxSize);
     }
 
     /** Starts to evict entries if a map exceeds its maximum size. */
@@ -135,6 +194,9 @@ public final class MapPolicies {
         synchronized (this) {
             gate.setOpen(false);
             loading = false;
+            if (upToDate.isDone()) {
+                upToDate = new CompletableFuture<>();
+            }
         }
         refresh();
     }
@@ -181,12 +243,24 @@ public final class MapPolicies {
     }
 
     private void retry(long load, Throwable failure, long deadlineNanos) {
-        if (end(load) && gate.hasWaitingCalls()) {
+        if (!end(load)) {
+            return;
+        }
+        failEarlyChecks(failure);
+        if (gate.hasWaitingCalls()) {
             if (failure instanceof UnavailableException && deadlineNanos - store.nanoTime() > LEAST_TIMEOUT_NANOS) {
                 // The router fails blocking calls early if their callers may hold what the recovery needs.
                 gate.shedCallers();
             }
             refresh();
+        }
+    }
+
+    private synchronized void failEarlyChecks(Throwable failure) {
+        CompletableFuture<Boolean> awaited = upToDate;
+        if (!awaited.isDone()) {
+            upToDate = new CompletableFuture<>();
+            store.callback(() -> awaited.completeExceptionally(failure));
         }
     }
 
@@ -198,9 +272,12 @@ public final class MapPolicies {
     }
 
     private synchronized boolean adopt(long load, Optional<VersionedValue> found) {
-        // If store.clear() has deleted the table, the node keeps its copy, and PolicyUpdates stores it again.
-        Bytes latest = found.map(VersionedValue::value).orElse(table);
-        Map<String, MapPolicy> policies = PolicyTable.decode(latest);
+        // If the table was deleted or overwritten, the node keeps its copy, and PolicyUpdates stores it again.
+        Bytes stored = found.map(VersionedValue::value)
+                .filter(copy -> table == null || PolicyTable.isReadable(copy))
+                .orElse(table);
+        PolicyTable latest = repaired(stored);
+        Map<String, MapPolicy> policies = new HashMap<>(latest.policies());
         if (!end(load)) {
             return false;
         }
@@ -208,7 +285,7 @@ public final class MapPolicies {
         Map<String, MapRule> before = Objects.requireNonNullElse(rules, Map.of());
         Map<String, MapRule> after = new HashMap<>();
         policies.forEach((map, policy) -> after.put(map, MapRule.of(map, policy)));
-        table = latest;
+        table = stored == null ? null : latest.encode();
         rules = after;
         before.forEach((map, rule) -> {
             if (rule.bound() != null && !rule.bound().equals(ruleOf(map).bound())) {
@@ -216,6 +293,11 @@ public final class MapPolicies {
             }
         });
         gate.setOpen(true);
+        CompletableFuture<Boolean> awaited = upToDate;
+        upToDate = CompletableFuture.completedFuture(true);
+        if (!awaited.isDone()) {
+            store.callback(() -> awaited.complete(true));
+        }
         return true;
     }
 }

@@ -1,10 +1,13 @@
 package io.elastickv.embedded.internal.map;
 
 import io.elastickv.api.Backups;
+import io.elastickv.api.Bytes;
+import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.eviction.SizeBounds;
 import io.elastickv.embedded.internal.transaction.CallExecutor;
 import io.elastickv.embedded.internal.watch.ChangePolls;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The services that all maps of a node share.
@@ -26,4 +29,11 @@ public record MapServices(
         MapPolicies policies,
         PolicyUpdates policyUpdates,
         Executor threads,
-        Executor functions) {}
+        Executor functions) {
+
+    /** Returns the map that contains a key of the store, or null if no map can contain the key. */
+    public @Nullable StoreMap<Bytes, Bytes> mapOf(Store store, Bytes storeKey) {
+        MapFormat<Bytes, Bytes> format = MapFormat.ofKey(storeKey);
+        return format == null ? null : new StoreMap<>(store, this, format);
+    }
+}

@@ -1,12 +1,12 @@
 package io.elastickv.embedded.internal.map;
 
-import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Versioned;
+import io.elastickv.embedded.internal.command.query.SlotQuery.Entries.Detail;
+import io.elastickv.embedded.internal.map.ViewIterator.Seen;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.Iterator;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("unchecked")
 final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, V> {
-    private final DistributedMap<K, V> map;
+    private final StoreMap<K, V> map;
 
-    MapView(DistributedMap<K, V> map) {
+    MapView(StoreMap<K, V> map) {
         this.map = map;
     }
 
@@ -136,7 +136,7 @@ final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, 
 
     @Override
     public Set<K> keySet() {
-        return new View<>(Entry::getKey) {
+        return new View<>(Detail.KEYS, Seen::key, Spliterator.DISTINCT) {
             @Override
             public boolean contains(Object key) {
                 return containsKey(key);
@@ -153,18 +153,12 @@ final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, 
     public Collection<V> values() {
         // Values may repeat, so the result must not be a Set, but the View class extends AbstractSet. The
         // checkedCollection wrapper serves only to hide the Set type.
-        return Collections.checkedCollection(new View<>(Entry::getValue), (Class<V>) Object.class);
+        return Collections.checkedCollection(new View<>(Detail.VALUES, Seen::value, 0), (Class<V>) Object.class);
     }
 
     @Override
     public Set<Entry<K, V>> entrySet() {
-        return new View<>(entry -> new SimpleEntry<>(entry) {
-            @Override
-            public V setValue(V value) {
-                map.put(getKey(), value);
-                return super.setValue(value);
-            }
-        }) {
+        return new View<>(Detail.VALUES, Seen::entry, Spliterator.DISTINCT) {
             @Override
             public boolean contains(Object other) {
                 return testEntry(other, (key, value) -> Objects.deepEquals(get(key), value));
@@ -190,9 +184,13 @@ final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, 
     }
 
     private class View<T> extends AbstractSet<T> {
-        private final Function<Entry<K, V>, T> element;
+        private final Detail detail;
+        private final Function<Seen<K, V>, T> element;
+        private final int characteristics;
 
-        View(Function<Entry<K, V>, T> element) {
+        View(Detail detail, Function<Seen<K, V>, T> element, int characteristics) {
+            this.detail = detail;
+            this.characteristics = characteristics | Spliterator.CONCURRENT | Spliterator.NONNULL;
             this.element = element;
         }
 
@@ -209,7 +207,7 @@ final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, 
         /** Reports an unknown size, because other callers may change the map while a stream runs. */
         @Override
         public Spliterator<T> spliterator() {
-            return Spliterators.spliteratorUnknownSize(iterator(), Spliterator.CONCURRENT | Spliterator.NONNULL);
+            return Spliterators.spliteratorUnknownSize(iterator(), characteristics);
         }
 
         /** Removes every matching element. The inherited method may remove only the first of several equal values. */
@@ -219,32 +217,23 @@ final class MapView<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, 
         }
 
         @Override
-        public Iterator<T> iterator() {
-            Iterator<Entry<K, V>> entries = map.entries().iterator();
-            return new Iterator<>() {
-                private @Nullable K last;
+        public boolean retainAll(Collection<?> others) {
+            return removeIf(Predicate.not(others::contains));
+        }
 
-                @Override
-                public boolean hasNext() {
-                    return entries.hasNext();
-                }
+        @Override
+        public boolean removeIf(Predicate<? super T> filter) {
+            return iterator().removeMatching(filter, Long.MAX_VALUE);
+        }
 
-                @Override
-                public T next() {
-                    Entry<K, V> entry = entries.next();
-                    last = entry.getKey();
-                    return element.apply(entry);
-                }
+        @Override
+        public boolean remove(Object other) {
+            return iterator().removeMatching(Predicate.isEqual(other), 1);
+        }
 
-                @Override
-                public void remove() {
-                    if (last == null) {
-                        throw new IllegalStateException("Call next() before remove().");
-                    }
-                    map.remove(last);
-                    last = null;
-                }
-            };
+        @Override
+        public ViewIterator<K, V, T> iterator() {
+            return new ViewIterator<>(map, detail, element);
         }
     }
 }

@@ -10,13 +10,18 @@ import io.elastickv.embedded.internal.codec.ByteWriter;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The stored form of the policies of all maps. The table is stored in several slots, so that reading it does not depend
- * on any one shard (ADR 0091).
+ * on any one shard (ADR 0091). Not thread-safe.
+ *
+ * <p>A policy that a node's settings have named has a revision, which every deliberate change raises. A node can thus
+ * tell such a change from the effects of an import or a deletion.
  */
 final class PolicyTable {
     static final int COPIES = 8;
@@ -24,6 +29,15 @@ final class PolicyTable {
     private static final int SLOTS_PER_COPY = KeySlot.COUNT / COPIES;
     private static final int MAX_BYTES = 64 << 10;
     private static final int FORMAT = 1;
+
+    /** Starts the name of a row that holds a revision. Nodes of cluster version 5 keep the row as an unused policy. */
+    private static final String REVISION = "\0revision:";
+
+    /** @param cluster a positive hash of the cluster's ID, because the numbers of two clusters are not comparable */
+    private record Revision(long cluster, long number) {}
+
+    private final SortedMap<String, MapPolicy> policies = new TreeMap<>();
+    private final SortedMap<String, Revision> revisions = new TreeMap<>();
 
     private PolicyTable() {}
 
@@ -39,9 +53,53 @@ final class PolicyTable {
         return KeySlot.of(key) / SLOTS_PER_COPY;
     }
 
-    static Bytes encode(SortedMap<String, MapPolicy> policies) {
+    Map<String, MapPolicy> policies() {
+        return policies;
+    }
+
+    /** Changes a policy deliberately. The time orders the changes even if the earlier revision was deleted. */
+    void change(String map, MapPolicy policy, boolean inSettings, String clusterId, long wallMillis) {
+        policies.put(map, policy);
+        Revision before = revisions.get(map);
+        if (inSettings || (before != null && before.cluster == hash(clusterId))) {
+            revisions.put(
+                    map, new Revision(hash(clusterId), Math.max(wallMillis, before == null ? 1 : before.number + 1)));
+        }
+        if (encode(Map.of()).length() > MAX_BYTES) {
+            throw ApiMapping.invalid("The policies of all maps exceed 64 KiB. Remove the policies of unused maps.");
+        }
+    }
+
+    /** Takes over the policies from settings in {@code known}, unless this table has the same or a later revision. */
+    void keepSettings(PolicyTable known, String clusterId, Set<String> ownSettings) {
+        long cluster = hash(clusterId);
+        known.revisions.forEach((map, kept) -> {
+            Revision stored = revisions.get(map);
+            boolean current = stored != null
+                    && stored.cluster == cluster
+                    && (kept.cluster != cluster || stored.number >= kept.number);
+            if (!current && (kept.cluster == cluster || ownSettings.contains(map))) {
+                revisions.put(map, new Revision(cluster, kept.number));
+                policies.put(map, known.policies.getOrDefault(map, MapPolicy.none()));
+            }
+        });
+    }
+
+    private static long hash(String clusterId) {
+        return Integer.toUnsignedLong(clusterId.hashCode()) + 1;
+    }
+
+    Bytes encode() {
+        return encode(revisions);
+    }
+
+    private Bytes encode(Map<String, Revision> withRevisions) {
         byte[] table = ByteWriter.encode(out -> {
             out.putByte(FORMAT);
+            withRevisions.forEach((map, revision) -> out.putText(REVISION + map)
+                    .putVarint(revision.cluster)
+                    .putVarint(0)
+                    .putVarint(revision.number));
             policies.forEach((map, policy) -> {
                 if (!policy.equals(MapPolicy.none())) {
                     out.putText(map)
@@ -51,24 +109,38 @@ final class PolicyTable {
                 }
             });
         });
-        if (table.length > MAX_BYTES) {
-            throw ApiMapping.invalid("The policies of all maps exceed 64 KiB. Remove the policies of unused maps.");
-        }
         return UnsafeBytes.wrap(table);
     }
 
-    /** Returns a modifiable copy of the policies in a table, which is null if the cluster has none. */
-    static SortedMap<String, MapPolicy> decode(@Nullable Bytes table) {
-        SortedMap<String, MapPolicy> policies = new TreeMap<>();
+    static boolean isReadable(Bytes table) {
+        try {
+            decode(table);
+            return true;
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
+    }
+
+    /** Decodes a table, which is null if the cluster has none. */
+    static PolicyTable decode(@Nullable Bytes table) {
+        PolicyTable result = new PolicyTable();
         return table == null
-                ? policies
+                ? result
                 : ByteReader.decode("the map policies", UnsafeBytes.array(table), in -> {
                     in.expectVersion(FORMAT);
                     while (in.hasRemaining()) {
-                        policies.put(in.getText(), policy(in.getVarint(), in.getVarint(), in.getVarint()));
+                        result.addRow(in.getText(), in.getVarint(), in.getVarint(), in.getVarint());
                     }
-                    return policies;
+                    return result;
                 });
+    }
+
+    private void addRow(String name, long first, long second, long third) {
+        if (name.startsWith(REVISION)) {
+            revisions.put(name.substring(REVISION.length()), new Revision(first, third));
+        } else {
+            policies.put(name, policy(first, second, third));
+        }
     }
 
     private static MapPolicy policy(long liveMillis, long idleMillis, long maxSize) {

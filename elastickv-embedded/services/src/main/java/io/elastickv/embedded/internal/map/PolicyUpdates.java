@@ -99,15 +99,16 @@ public final class PolicyUpdates {
                 .async()
                 .transact(keys, transaction -> {
                     NodeInternals.allowOnFullNode(transaction);
-                    var stored = PolicyTable.decode(transaction.getAll(keys).values().stream()
+                    Bytes stored = transaction.getAll(keys).values().stream()
+                            .filter(PolicyTable::isReadable)
                             .findFirst()
-                            .orElse(policies.table()));
-                    stored.putAll(changes);
-                    Bytes table = PolicyTable.encode(stored);
+                            .orElse(null);
+                    Bytes table = policies.changed(stored, changes);
                     keys.forEach(key -> transaction.put(key, table));
-                    return true;
+                    return table;
                 })
                 .thenCompose(written -> {
+                    policies.remember(written);
                     policies.invalidate(); // A read in flight may lack the changes, which no longer override the table.
                     changes.clear();
                     CompletableFuture<Boolean> announced = announce(deadlineNanos);
@@ -119,8 +120,23 @@ public final class PolicyUpdates {
                 });
     }
 
+    /** Applies the policies that an import has brought, and stores those that it must not replace. Never fails. */
+    public CompletableFuture<Boolean> afterImport() {
+        long deadlineNanos = store.deadlineNanos();
+        CompletableFuture<Boolean> announced = policies.table() == null
+                ? announce(deadlineNanos)
+                : write(new HashMap<>(), deadlineNanos)
+                        .exceptionallyCompose(failure -> announce(store.deadlineNanos()));
+        Futures.ignore(
+                announced
+                        .thenCompose(done -> policies.whenKnown(store, PolicyTable.key(0)))
+                        .thenRun(policies::enforceMaxSizes),
+                "applying the maximum sizes");
+        return announced;
+    }
+
     /** Makes all connected nodes read the table before their next write to a map. The future never fails. */
-    public CompletableFuture<Boolean> announce(long deadlineNanos) {
+    private CompletableFuture<Boolean> announce(long deadlineNanos) {
         policies.invalidate();
         List<String> nodes = peers.get().toList();
         byte[] change = ByteWriter.encode(

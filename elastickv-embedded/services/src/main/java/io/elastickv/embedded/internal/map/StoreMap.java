@@ -15,6 +15,7 @@ import io.elastickv.api.PutOptions;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.Versioned;
+import io.elastickv.api.VersionedValue;
 import io.elastickv.api.Watch;
 import io.elastickv.api.WriteResult;
 import io.elastickv.embedded.internal.client.CallGate;
@@ -23,12 +24,16 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.StoreRange;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.client.call.StoreCalls;
+import io.elastickv.embedded.internal.command.query.SlotQuery.Entries.Detail;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.eviction.SizeBounds;
+import io.elastickv.embedded.internal.shared.IdleExpiry;
+import io.elastickv.embedded.internal.transaction.Bookkeeping;
 import io.elastickv.embedded.internal.transaction.TransactionalMap;
 import io.elastickv.embedded.internal.watch.Decoder;
 import io.elastickv.embedded.internal.watch.KeyWatch;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -109,9 +114,39 @@ public sealed class StoreMap<K, V> implements TransactionalMap<K, V> permits Sto
     }
 
     @Override
-    public <T> Optional<T> recordRead(Bytes storeKey, Optional<T> found) {
-        services.policies().recordRead(format.name, storeKey, found.isPresent());
-        return found;
+    public CompletableFuture<Boolean> recordRead(Bytes storeKey, Optional<Instant> expiresAt) {
+        recordUse(storeKey);
+        return expiresAt.isEmpty() ? IdleExpiry.SAFE : services.policies().keepAlive(format.name, storeKey, expiresAt);
+    }
+
+    void recordUse(Bytes storeKey) {
+        services.policies().recordUse(format.name, storeKey);
+    }
+
+    /** Restarts the time to idle of an entry that exists, for a caller that does not know the entry's expiry. */
+    void keepAlive(Bytes storeKey) {
+        Futures.ignore(services.policies().keepAlive(format.name, storeKey, Optional.empty()), "extending an expiry");
+    }
+
+    /** Waits for a result of {@link #recordRead}, for at most half of the time until a deadline. */
+    CompletableFuture<Boolean> awaitExtension(Store by, CompletableFuture<Boolean> extension, long deadlineNanos) {
+        return extension.isDone()
+                ? extension
+                : services.policies()
+                        .idleExpiry
+                        .within((deadlineNanos - by.nanoTime()) / 2, extension)
+                        .thenApplyAsync(readAgain -> readAgain, by::callback);
+    }
+
+    /** Reads an entry and restarts its time to idle. A read under a lease normally needs no future. */
+    Optional<VersionedValue> read(Bytes at) {
+        long deadlineNanos = store.deadlineNanos();
+        Optional<VersionedValue> found = store.awaitValue(at);
+        CompletableFuture<Boolean> extension = recordRead(at, found.flatMap(VersionedValue::expiresAt));
+        boolean readAgain = extension.isDone()
+                ? extension.join()
+                : store.await(false, here -> awaitExtension(here, extension, deadlineNanos));
+        return readAgain ? store.until(deadlineNanos).awaitValue(at) : found;
     }
 
     private Expiry expiryOr(MapRule rule, Expiry otherwise) {
@@ -120,16 +155,26 @@ public sealed class StoreMap<K, V> implements TransactionalMap<K, V> permits Sto
 
     @Override
     public void putIn(Transaction transaction, Bytes at, V value, Expiry otherwise, long deadlineNanos) {
+        Expiry chosen = expiryOr(awaitRule(at, deadlineNanos), otherwise);
+        Bookkeeping.putRaw(transaction, at, format.encode(value), chosen);
+        if (expiry != null) {
+            fixExpiryIn(transaction, at, expiry, deadlineNanos);
+        }
+    }
+
+    @Override
+    public void fixExpiryIn(Transaction transaction, Bytes at, Expiry explicit, long deadlineNanos) {
+        if (awaitRule(at, deadlineNanos).needsDeadline(explicit)) {
+            Bookkeeping.uncounted(transaction, () -> transaction.put(Deadlines.keyOf(at), Deadlines.FIXED, explicit));
+        }
+    }
+
+    private MapRule awaitRule(Bytes at, long deadlineNanos) {
         if (!gate().isFree()) {
             CallbackBatcher.beforeBlocking();
             store.until(deadlineNanos).await(false, here -> services.policies().whenKnown(here, at));
         }
-        MapRule rule = rule();
-        Expiry chosen = expiryOr(rule, otherwise);
-        transaction.put(at, format.encode(value), chosen);
-        if (rule.needsDeadline(expiry)) {
-            transaction.put(Deadlines.keyOf(at), Deadlines.FIXED, chosen);
-        }
+        return rule();
     }
 
     /**
@@ -217,6 +262,10 @@ public sealed class StoreMap<K, V> implements TransactionalMap<K, V> permits Sto
 
     @Override
     public AsyncDistributedMap<K, V> async() {
+        return asyncMap();
+    }
+
+    AsyncMap<K, V> asyncMap() {
         return new AsyncMap<>(this, store, services.computations(), services.functions(), false);
     }
 
@@ -238,26 +287,22 @@ public sealed class StoreMap<K, V> implements TransactionalMap<K, V> permits Sto
     @Override
     public Optional<V> get(K key) {
         Bytes at = storeKey(key);
-        services.policies().paceRead(format.name);
-        return recordRead(at, store.awaitValue(at)).map(stored -> format.value(at, stored.value()));
+        return read(at).map(stored -> format.value(at, stored.value()));
     }
 
     @Override
     public Optional<Versioned<V>> getVersioned(K key) {
         Bytes at = storeKey(key);
-        services.policies().paceRead(format.name);
-        return recordRead(at, store.awaitValue(at)).map(stored -> format.versioned(at, stored));
+        return read(at).map(stored -> format.versioned(at, stored));
     }
 
     @Override
     public boolean containsKey(K key) {
-        services.policies().paceRead(format.name);
         return await(false, map -> map.containsKey(key));
     }
 
     @Override
     public Map<K, V> getAll(Collection<? extends K> keys) {
-        services.policies().paceRead(format.name);
         return await(false, map -> map.getAll(keys));
     }
 
@@ -338,13 +383,13 @@ public sealed class StoreMap<K, V> implements TransactionalMap<K, V> permits Sto
 
     @Override
     public Iterable<Map.Entry<K, V>> entries() {
-        return () -> new EntryIterator<>(store, format, format.prefix);
+        return () -> new EntryIterator<>(store, format.prefix, Detail.VALUES, format::entry);
     }
 
     @Override
     public Iterable<Map.Entry<K, V>> entries(K prefix) {
         byte[] encoded = ApiMapping.checkKey(storeKey(prefix));
-        return () -> new EntryIterator<>(store, format, encoded);
+        return () -> new EntryIterator<>(store, encoded, Detail.VALUES, format::entry);
     }
 
     @Override

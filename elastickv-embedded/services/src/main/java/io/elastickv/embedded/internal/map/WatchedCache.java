@@ -9,6 +9,7 @@ import io.elastickv.api.NearCacheStatistics;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.api.Watch;
 import io.elastickv.embedded.internal.common.Futures;
+import io.elastickv.embedded.internal.shared.IdleExpiry;
 import io.elastickv.embedded.internal.watch.KeyWatch;
 import java.time.Duration;
 import java.time.Instant;
@@ -100,7 +101,9 @@ final class WatchedCache<K, V> implements NearCache<K, V> {
         (cached == null ? misses : hits).increment();
         MapRule rule = map.rule();
         if (cached != null && (rule.timeToIdle() != null || rule.bound() != null)) {
-            map.recordRead(map.storeKey(key), cached);
+            Bytes at = map.storeKey(key);
+            map.recordUse(at);
+            cached.ifPresent(value -> map.keepAlive(at));
         }
         return cached;
     }
@@ -109,7 +112,7 @@ final class WatchedCache<K, V> implements NearCache<K, V> {
         Bytes storeKey = map.storeKey(key);
         NearEntries<V>.Load load = entries.beginLoad(storeKey, aliasOf(key));
         try {
-            return finish(load, storeKey, map.store().blocking().get(storeKey));
+            return finish(load, storeKey, map.read(storeKey));
         } catch (RuntimeException | Error e) {
             load.abandon();
             throw e;
@@ -119,9 +122,8 @@ final class WatchedCache<K, V> implements NearCache<K, V> {
     private CompletableFuture<Optional<V>> loadAsync(K key) {
         Bytes storeKey = map.storeKey(key);
         NearEntries<V>.Load load = entries.beginLoad(storeKey, aliasOf(key));
-        return map.store()
-                .async()
-                .get(storeKey)
+        return map.asyncMap()
+                .read(storeKey)
                 .thenApply(found -> finish(load, storeKey, found))
                 .whenComplete((value, failure) -> {
                     if (failure != null) {
@@ -136,16 +138,27 @@ final class WatchedCache<K, V> implements NearCache<K, V> {
 
     /** Decodes the result of a load and offers the value to the cache. */
     private Optional<V> finish(NearEntries<V>.Load load, Bytes storeKey, Optional<VersionedValue> found) {
-        Optional<V> value = map.recordRead(storeKey, found).map(stored -> map.decodeValue(storeKey, stored.value()));
+        Optional<V> value = found.map(stored -> map.decodeValue(storeKey, stored.value()));
         if (found.isPresent() || cachesAbsentKeys) {
             long expiresInNanos = found.flatMap(VersionedValue::expiresAt)
                     .map(expiry -> TimeUnit.NANOSECONDS.convert(Duration.between(Instant.now(), expiry)))
+                    .map(this::lifetimeNanos)
                     .orElse(Long.MAX_VALUE);
             load.complete(value, found.map(stored -> stored.value().length()).orElse(0), expiresInNanos);
         } else {
             load.abandon();
         }
         return value;
+    }
+
+    /** Ends the hits on an entry while there is still time to extend its expiry, because a hit does not wait. */
+    private long lifetimeNanos(long expiresInNanos) {
+        Duration idle = map.rule().timeToIdle();
+        if (idle == null) {
+            return expiresInNanos;
+        }
+        long safeNanos = expiresInNanos - TimeUnit.MILLISECONDS.toNanos(IdleExpiry.marginMillis(idle));
+        return Math.min(expiresInNanos, Math.max(safeNanos, idle.toNanos() / 8));
     }
 
     @Override

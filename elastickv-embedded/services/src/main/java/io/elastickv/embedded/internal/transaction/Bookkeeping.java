@@ -1,6 +1,7 @@
 package io.elastickv.embedded.internal.transaction;
 
 import io.elastickv.api.Bytes;
+import io.elastickv.api.Expiry;
 import io.elastickv.api.KeyRange;
 import io.elastickv.api.Transaction;
 import io.elastickv.embedded.internal.client.CallbackBatcher;
@@ -32,6 +33,16 @@ public final class Bookkeeping {
                 .uncommittedGrowth(StoreRange.inOnePartition(range).keys());
         CallbackBatcher.beforeBlocking();
         return range.count() + growth;
+    }
+
+    /** Applies the policies of maps also where the transaction names an entry by its key in the store. */
+    public static void applyPolicies(Transaction transaction, TransactionalMap.Finder maps) {
+        ((DraftTransaction) transaction).maps.findWith(maps);
+    }
+
+    /** Writes a key with exactly the given expiry, even after {@link #applyPolicies}. */
+    public static void putRaw(Transaction transaction, Bytes key, Bytes value, Expiry expiry) {
+        ((DraftTransaction) transaction).putRaw(key, value, expiry);
     }
 
     /** Returns the time by which the transaction must have ended, for requests that bypass the transaction. */

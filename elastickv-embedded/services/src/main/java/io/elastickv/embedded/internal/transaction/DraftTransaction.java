@@ -14,14 +14,12 @@ import io.elastickv.api.Topic;
 import io.elastickv.api.Transaction;
 import io.elastickv.api.UnsafeBytes;
 import io.elastickv.api.VersionedValue;
-import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.client.StoreRange;
 import io.elastickv.embedded.internal.client.call.ApiMapping;
 import io.elastickv.embedded.internal.collection.EvictionMarks;
 import io.elastickv.embedded.internal.command.field.ExpiryChange;
 import io.elastickv.embedded.internal.command.field.StoredValue;
 import io.elastickv.embedded.internal.command.query.RangePage;
-import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.shared.FullNode;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
@@ -32,6 +30,7 @@ import io.elastickv.embedded.internal.transaction.draft.Draft;
 import io.elastickv.embedded.internal.transaction.draft.RangeOverlay;
 import io.elastickv.embedded.internal.transaction.draft.RecordedRead;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -42,7 +41,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -72,7 +70,7 @@ final class DraftTransaction
     private final List<Map.Entry<Bytes, Bytes>> messages = new ArrayList<>(0);
 
     private final Set<Fence> fences = new LinkedHashSet<>();
-    private final Map<TransactionalMap<?, ?>, Integer> putsByMap = new LinkedHashMap<>();
+    final MapAccesses maps = new MapAccesses(this);
     private boolean allowedOnFullNode;
     private boolean mayUseReserve;
     private int minMarkedBytes = Integer.MAX_VALUE;
@@ -174,11 +172,25 @@ final class DraftTransaction
     @Override
     public Optional<Bytes> get(Bytes key) {
         use(key, 0);
-        return Optional.ofNullable(value(key));
+        Bytes value = value(key);
+        maps.read(key);
+        return Optional.ofNullable(value);
+    }
+
+    /** Returns the expiry of a key that was read, or an empty optional if an uncommitted write replaces the entry. */
+    Optional<Instant> storedExpiry(Bytes key) {
+        return Optional.ofNullable(latestWrite(key) == null ? stored(key, false) : null)
+                .flatMap(entry -> ApiMapping.toApiValue(entry).expiresAt());
     }
 
     @Override
     public Map<Bytes, Bytes> getAll(Collection<Bytes> keys) {
+        Map<Bytes, Bytes> values = readAll(keys);
+        keys.forEach(maps::read);
+        return values;
+    }
+
+    private Map<Bytes, Bytes> readAll(Collection<Bytes> keys) {
         keys.forEach(key -> use(key, 0));
         attempt.read(keys.stream().filter(this::needsOrdinaryRead).toList(), true, deadlineNanos);
         Map<Bytes, Bytes> values = new LinkedHashMap<>();
@@ -195,7 +207,10 @@ final class DraftTransaction
     public <K, V> Optional<V> get(DistributedMap<K, V> map, K key) {
         Bytes storeKey = map.storeKey(key);
         TransactionalMap<K, V> own = TransactionalMap.of(map);
-        return own.recordRead(storeKey, get(storeKey)).map(value -> own.decodeValue(storeKey, value));
+        use(storeKey, 0);
+        Bytes found = value(storeKey);
+        maps.read(own, storeKey);
+        return Optional.ofNullable(found).map(value -> own.decodeValue(storeKey, value));
     }
 
     @Override
@@ -204,17 +219,19 @@ final class DraftTransaction
         Map<Bytes, K> byStoreKey = new LinkedHashMap<>();
         keys.forEach(key -> byStoreKey.put(map.storeKey(key), key));
         Map<K, V> values = new LinkedHashMap<>();
-        getAll(byStoreKey.keySet())
+        readAll(byStoreKey.keySet())
                 .forEach((storeKey, value) ->
                         values.put(Objects.requireNonNull(byStoreKey.get(storeKey)), own.decodeValue(storeKey, value)));
-        byStoreKey.forEach((storeKey, key) -> own.recordRead(storeKey, Optional.ofNullable(values.get(key))));
+        byStoreKey.forEach((storeKey, key) -> maps.read(own, storeKey));
         return values;
     }
 
     @Override
     public Optional<VersionedValue> getVersioned(Bytes key) {
         use(key, 0);
-        return Optional.ofNullable(entry(key, true)).map(ApiMapping::toApiValue);
+        StoredValue entry = entry(key, true);
+        maps.read(key);
+        return Optional.ofNullable(entry).map(ApiMapping::toApiValue);
     }
 
     /** Returns the entry that a key will have after the commit. Without {@code withValue}, the value may be empty. */
@@ -239,6 +256,7 @@ final class DraftTransaction
     public Optional<KeyInfo> metadata(Bytes key) {
         use(key, 0);
         StoredValue entry = entry(key, false);
+        maps.read(key);
         if (entry == null) {
             return Optional.empty();
         }
@@ -298,7 +316,16 @@ final class DraftTransaction
     }
 
     @Override
+    public void put(Bytes key, Bytes value) {
+        maps.put(key, value, Expiry.never(), false);
+    }
+
+    @Override
     public void put(Bytes key, Bytes value, Expiry expiry) {
+        maps.put(key, value, expiry, !(expiry instanceof Expiry.Keep));
+    }
+
+    void putRaw(Bytes key, Bytes value, Expiry expiry) {
         ApiMapping.checkValue(value);
         ExpiryChange change = ApiMapping.toCommand(expiry);
         Draft.Write before = latestWrite(key);
@@ -314,9 +341,7 @@ final class DraftTransaction
 
     @Override
     public <K, V> void put(DistributedMap<K, V> map, K key, V value) {
-        TransactionalMap<K, V> own = TransactionalMap.of(map);
-        own.putIn(this, map.storeKey(key), value, Expiry.never(), deadlineNanos);
-        putsByMap.merge(own, 1, Integer::sum);
+        maps.put(TransactionalMap.of(map), key, value);
     }
 
     @Override
@@ -328,6 +353,7 @@ final class DraftTransaction
             Draft.Write own = writes.get(key);
             Bytes value = UnsafeBytes.wrap(present.value());
             write(key, new Draft.Write(value, change, present.version(), own == null || own.onlyExpiry()));
+            maps.expiryChanged(key, expiry);
         }
         return present != null;
     }
@@ -450,6 +476,10 @@ final class DraftTransaction
         minMarkedBytes = minValueBytes;
     }
 
+    boolean hasWritten(Bytes key) {
+        return writes.containsKey(key);
+    }
+
     boolean hasWrites() {
         return !writes.isEmpty();
     }
@@ -463,7 +493,7 @@ final class DraftTransaction
         tombstones.clear();
         messages.clear();
         fences.clear();
-        putsByMap.clear();
+        maps.discardWrites();
     }
 
     Set<Fence> fences() {
@@ -489,14 +519,5 @@ final class DraftTransaction
                 draft.markedKeys.add(key);
             }
         });
-    }
-
-    /**
-     * Waits until eviction has made room in each size-limited map to which the transaction has added entries. Called
-     * after the commit.
-     */
-    CompletableFuture<?> awaitEviction(Store store) {
-        return Futures.all(putsByMap.entrySet().stream()
-                .map(puts -> puts.getKey().written(store, puts.getValue(), deadlineNanos)));
     }
 }

@@ -145,7 +145,9 @@ final class QueuedCall<T extends @Nullable Object> {
                 new DraftTransaction(attempt, new CallSize(keysOfCaller, internal), deadlineNanos, hasLearnedKeys());
         CompletableFuture<T> outcome = new CompletableFuture<>();
         try {
-            outcome.complete(body.apply(transaction));
+            T result = body.apply(transaction);
+            transaction.maps.beforeCommit(attempt);
+            outcome.complete(result);
         } catch (Throwable thrown) { // Bodies written in other JVM languages can throw checked exceptions.
             transaction.discardWrites();
             outcome.completeExceptionally(thrown);
@@ -170,7 +172,7 @@ final class QueuedCall<T extends @Nullable Object> {
         Run<T> run = Objects.requireNonNull(lastRun);
         confirmed = run.outcome;
         Runnable deliver = () -> Futures.consume(run.outcome, answer::complete, this::fail);
-        Futures.consume(run.transaction.awaitEviction(store), done -> deliver.run(), failure -> deliver.run());
+        Futures.consume(run.transaction.maps.afterCommit(store), done -> deliver.run(), failure -> deliver.run());
     }
 
     /**

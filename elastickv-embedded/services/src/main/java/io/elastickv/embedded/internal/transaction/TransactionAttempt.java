@@ -8,6 +8,7 @@ import io.elastickv.api.UnsafeBytes;
 import io.elastickv.embedded.internal.client.CallbackBatcher;
 import io.elastickv.embedded.internal.client.Fences;
 import io.elastickv.embedded.internal.client.Store;
+import io.elastickv.embedded.internal.client.Timeouts;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.common.KeyInterval;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
@@ -253,6 +254,18 @@ final class TransactionAttempt implements AutoCloseable {
     void abortSharing() {
         conflicted = true;
         sharingFailed = true;
+        checkNotConflicted();
+    }
+
+    /** Ends the attempt with a conflict if {@code outdated} becomes true within half of the remaining time. */
+    void repeatIf(CompletableFuture<Boolean> outdated, long callDeadlineNanos) {
+        CallbackBatcher.beforeBlocking();
+        long startNanos = store.nanoTime();
+        store.await(
+                false,
+                here -> Timeouts.succeedsWithin(here, Math.max(0, callDeadlineNanos - startNanos) / 2, outdated));
+        readNanos += store.nanoTime() - startNanos;
+        conflicted |= outdated.getNow(false);
         checkNotConflicted();
     }
 

@@ -6,11 +6,19 @@ import io.elastickv.api.Expiry;
 import io.elastickv.api.Transaction;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.shared.Wrapper;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** The operations that a transaction needs from a typed map. */
 public interface TransactionalMap<K, V> extends DistributedMap<K, V> {
+
+    /** Finds the map that contains a key of the store. */
+    interface Finder {
+        @Nullable
+        TransactionalMap<Bytes, Bytes> mapOf(Bytes storeKey);
+    }
 
     /** Returns the map as this interface, or throws if a node did not create the map. */
     static <K, V> TransactionalMap<K, V> of(DistributedMap<K, V> map) {
@@ -30,8 +38,16 @@ public interface TransactionalMap<K, V> extends DistributedMap<K, V> {
      */
     void putIn(Transaction transaction, Bytes storeKey, V value, Expiry otherwise, long deadlineNanos);
 
-    /** Records the read of a key for the map's policy, and returns {@code found}. */
-    <T> Optional<T> recordRead(Bytes storeKey, Optional<T> found);
+    /** Keeps reads from extending an expiry that a transaction has set explicitly. Blocks like {@link #putIn}. */
+    void fixExpiryIn(Transaction transaction, Bytes storeKey, Expiry explicit, long deadlineNanos);
+
+    /**
+     * Records the read of a key for the map's policy, and returns the future for which the reader must wait. See
+     * {@link io.elastickv.embedded.internal.shared.IdleExpiry}.
+     *
+     * @param expiresAt empty if the entry is absent or does not expire
+     */
+    CompletableFuture<Boolean> recordRead(Bytes storeKey, Optional<Instant> expiresAt);
 
     /**
      * Reports writes that may have added entries, so that a map with a size limit can evict old entries. The returned

@@ -7,12 +7,17 @@ import static org.awaitility.Awaitility.await;
 import io.elastickv.api.Batch;
 import io.elastickv.api.BatchResult;
 import io.elastickv.api.Bytes;
+import io.elastickv.api.Codecs;
 import io.elastickv.api.Condition;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.KeyValueStore;
+import io.elastickv.api.MapPolicy;
 import io.elastickv.api.MemoryInfo;
 import io.elastickv.api.Transaction;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.map.MapFormat;
+import io.elastickv.embedded.internal.map.MapServices;
+import io.elastickv.embedded.internal.map.StoreMap;
 import io.elastickv.embedded.internal.shared.FullNode;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -182,6 +187,31 @@ final class FullNodeWritesTest {
         assertRefused(() -> addFromReserve(1 << 20));
         addFromReserve(1000);
         assertThat(length(NEW)).isEqualTo(1000);
+    }
+
+    @Test
+    void aReadExtendsAnEntryWithBothTimesFromTheReserve() {
+        MapPolicy policy = MapPolicy.none().withTimeToIdle(Duration.ofHours(8)).withTimeToLive(Duration.ofDays(1));
+        var services = new MapServices(
+                null, null, null, null, node.policies(null, Map.of("m", policy)), null, Runnable::run, Runnable::run);
+        var map = new StoreMap<>(node.store, services, new MapFormat<>("m", Codecs.utf8(), Codecs.bytes()));
+        Bytes at = map.storeKey("k");
+        fullNodes.set("n1", false);
+        long version = store.put(at, value(1));
+        store.expire(at, Duration.ofHours(1));
+        fullNodes.set("n1", true);
+        reportLimit(16 << 20);
+
+        map.get("k");
+
+        await().atMost(PATIENCE)
+                .until(() -> store.metadata(at)
+                                .orElseThrow()
+                                .timeToLive()
+                                .orElseThrow()
+                                .toHours()
+                        > 8);
+        assertThat(store.metadata(at).orElseThrow().version()).isEqualTo(version);
     }
 
     private void addFromReserve(int length) {

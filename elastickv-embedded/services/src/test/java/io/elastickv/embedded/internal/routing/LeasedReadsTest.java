@@ -19,7 +19,6 @@ import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.eviction.SizeBounds;
 import io.elastickv.embedded.internal.map.MapFormat;
-import io.elastickv.embedded.internal.map.MapPolicies;
 import io.elastickv.embedded.internal.map.MapServices;
 import io.elastickv.embedded.internal.map.StoreMap;
 import io.elastickv.embedded.internal.raft.core.model.NodeLeases;
@@ -178,26 +177,18 @@ final class LeasedReadsTest {
 
     @Test
     @Tag("extended")
-    void aBlockingReaderDoesNotOutrunTheExtensions() {
+    void aBurstOfReadsExtendsEveryEntry() {
         DistributedMap<Long, Long> map = mapWithTimeToIdle();
         fill(map, 0, 34_000, DUE);
-        CompletableFuture<Boolean> resumed = new CompletableFuture<>();
-        fixture.store.callback(resumed::join);
-        Thread reader = new Thread(() -> LongStream.range(0, 34_000).forEach(map::get));
-        try {
-            reader.start();
-            await().atMost(PATIENCE).until(() -> reader.getState() != Thread.State.RUNNABLE);
-        } finally {
-            resumed.complete(true);
-        }
+
+        map.async().getAll(LongStream.range(0, 34_000).boxed().toList()).join();
 
         awaitExtended(map, 34_000);
     }
 
     private DistributedMap<Long, Long> mapWithTimeToIdle() {
         var bounds = new SizeBounds("n1", fixture.store, null);
-        var policies = new MapPolicies(
-                fixture.store, bounds, Map.of("m", MapPolicy.none().withTimeToIdle(IDLE)));
+        var policies = fixture.policies(bounds, Map.of("m", MapPolicy.none().withTimeToIdle(IDLE)));
         var services = new MapServices(null, null, null, bounds, policies, null, Runnable::run, Runnable::run);
         var map = new StoreMap<>(fixture.store, services, new MapFormat<>("m", Codecs.int64(), Codecs.int64()));
         assertThat(map.policy().timeToIdle()).contains(IDLE);

@@ -17,7 +17,6 @@ import io.elastickv.embedded.internal.command.query.SlotQuery.Entries.Detail;
 import io.elastickv.embedded.internal.common.ReservedKeys;
 import io.elastickv.embedded.internal.eviction.SizeBounds;
 import io.elastickv.embedded.internal.map.MapFormat;
-import io.elastickv.embedded.internal.map.MapPolicies;
 import io.elastickv.embedded.internal.map.MapServices;
 import io.elastickv.embedded.internal.map.StoreMap;
 import java.nio.file.Path;
@@ -44,7 +43,7 @@ final class MapCostTest {
     void open(@TempDir Path directory) {
         fixture = new StoreFixture(directory).open();
         var bounds = new SizeBounds("n1", fixture.store, null);
-        var policies = new MapPolicies(fixture.store, bounds, Map.of());
+        var policies = fixture.policies(bounds, Map.of());
         var services = new MapServices(null, null, null, bounds, policies, null, Runnable::run, Runnable::run);
         map = new StoreMap<>(fixture.store, services, new MapFormat<>("m", Codecs.utf8(), Codecs.int64()));
     }

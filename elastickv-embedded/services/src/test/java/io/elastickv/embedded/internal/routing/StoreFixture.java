@@ -3,12 +3,15 @@ package io.elastickv.embedded.internal.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elastickv.api.KeySlot;
+import io.elastickv.api.MapPolicy;
 import io.elastickv.api.SlotRange;
 import io.elastickv.embedded.internal.client.CallbackBatcher;
 import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.Backoff;
 import io.elastickv.embedded.internal.common.ClusterVersion;
 import io.elastickv.embedded.internal.common.RpcMethods;
+import io.elastickv.embedded.internal.eviction.SizeBounds;
+import io.elastickv.embedded.internal.map.MapPolicies;
 import io.elastickv.embedded.internal.raft.ClockedLoops;
 import io.elastickv.embedded.internal.raft.EventLoop;
 import io.elastickv.embedded.internal.raft.FakeSnapshots;
@@ -25,6 +28,7 @@ import io.elastickv.embedded.internal.raft.log.NodeLogOptions;
 import io.elastickv.embedded.internal.raft.log.SyncMode;
 import io.elastickv.embedded.internal.shard.ShardStateMachine;
 import io.elastickv.embedded.internal.shard.SlotRanges;
+import io.elastickv.embedded.internal.shared.ExpiryChecks;
 import io.elastickv.embedded.internal.storage.engine.StorageKind;
 import io.elastickv.embedded.internal.storage.engine.StorageOptions;
 import io.elastickv.embedded.internal.transaction.Transactions;
@@ -92,6 +96,12 @@ public final class StoreFixture implements AutoCloseable {
         Store plain = new Store(router, new CallbackBatcher(callbacks), Duration.ofSeconds(20));
         store = plain.with(new Transactions(
                 plain, new Coordinators(clock::wallMillis), ForkJoinPool.commonPool(), ForkJoinPool.commonPool()));
+    }
+
+    MapPolicies policies(SizeBounds bounds, Map<String, MapPolicy> configured) {
+        var host = new ExpiryChecks.Host(
+                store::nanoTime, clock::wallMillis, store.direct()::after, store::callback, store::hasEnded);
+        return new MapPolicies(store, bounds, configured, new ExpiryChecks(host), () -> "cluster");
     }
 
     /** Registers the shards with the router, and tells the router that cluster version 2 is active. */

@@ -16,6 +16,7 @@ import io.elastickv.api.Expiry;
 import io.elastickv.api.KeySlot;
 import io.elastickv.api.MapPolicy;
 import io.elastickv.api.OverloadedException;
+import io.elastickv.api.PutOptions;
 import io.elastickv.api.UnavailableException;
 import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
@@ -23,12 +24,16 @@ import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -207,6 +212,114 @@ interface PolicyScripts {
             author.end();
             life.eventually(() -> assertThat(putExpires(member)).isTrue());
         });
+    }
+
+    @Test
+    default void anEntryThatIsFoundInItsLastMomentsSurvives() {
+        onVolumes(Founding.SEEDS, life -> {
+            life.isIdle = true;
+            life.network.fixDelay(10 * MILLI);
+            life.settings = builder -> builder.mapPolicy("m", MapPolicy.none().withTimeToIdle(Duration.ofSeconds(8)));
+            Instance reader = life.startSettled(3).get(0);
+            life.pass(3 * SECOND);
+            List<BiPredicate<ElastickvNode, String>> reads = List.of(
+                    (node, key) -> map(node).get(key).isPresent(),
+                    (node, key) -> map(node).containsKey(key),
+                    (node, key) -> !map(node).getAll(List.of(key)).isEmpty(),
+                    (node, key) -> reader.join(map(node).async().get(key)).isPresent(),
+                    (node, key) -> node.store()
+                            .transact(transaction ->
+                                    transaction.get(map(node), key).isPresent()));
+            for (var read : reads) {
+                List<String> found = new ArrayList<>();
+                for (int millis = 20; millis < 300; millis += 30) {
+                    String key = reads.indexOf(read) + "-" + millis;
+                    PutOptions soon = PutOptions.defaults().expireAfter(Duration.ofMillis(millis));
+                    reader.tell(node -> {
+                        reader.join(node.store().async().put(map(node).storeKey(key), Bytes.utf8("1"), soon));
+                        if (read.test(node, key)) {
+                            found.add(key);
+                        }
+                    });
+                }
+                life.pass(SECOND);
+                assertThat(found).isNotEmpty().isSubsetOf(keys(reader));
+            }
+        });
+    }
+
+    @Test
+    default void aReadCountsAlthoughItsNodeClosesOrIsCutOff() {
+        onVolumes(Founding.SEEDS, life -> {
+            life.isIdle = true;
+            life.network.fixDelay(10 * MILLI);
+            life.settings = builder -> builder.mapPolicy("m", MapPolicy.none().withTimeToIdle(Duration.ofSeconds(32)));
+            List<Instance> all = life.startSettled(3);
+            Map<String, Long> many = IntStream.range(0, 600).boxed().collect(Collectors.toMap(i -> "k" + i, i -> 1L));
+            all.get(0).tell(node -> {
+                map(node).putAll(many);
+                map(node).putAll(Map.of("cut", 1L, "unread", 1L));
+            });
+            life.pass(10 * SECOND);
+            all.get(1).tell(node -> {
+                map(node).get("cut");
+                life.isolate(List.of(all.get(1)));
+            });
+            life.pass(12 * SECOND);
+            life.heal();
+            life.pass(5 * SECOND);
+            all.get(2).tell(node -> map(node).getAll(many.keySet()));
+            life.stopAndWait(List.of(all.get(2)));
+            life.pass(15 * SECOND);
+            assertThat(keys(all.get(0)))
+                    .contains("cut")
+                    .doesNotContain("unread")
+                    .hasSize(601);
+        });
+    }
+
+    @Test
+    default void aPolicyFromSettingsOutlastsOldDeletedAndCorruptTablesButNotADeliberateChange() {
+        onVolumes(Founding.SEEDS, life -> {
+            life.isIdle = true;
+            life.network.fixDelay(MILLI);
+            List<Instance> all = life.startSettled(3);
+            Instance other = all.get(0);
+            List<Bytes> copies = IntStream.range(0, 8)
+                    .mapToObj(copy -> HiddenKeys.of(
+                            HiddenKeys.SETTING,
+                            1024 + 2048 * copy,
+                            Bytes.utf8("map-policies").toByteArray()))
+                    .toList();
+            Supplier<Bytes> stored =
+                    () -> other.ask(node -> other.join(node.store().async().get(copies.get(0)))
+                            .orElseThrow()
+                            .value());
+            other.tell(node -> map(node).setPolicy(MapPolicy.none().withMaxSize(1_000)));
+            Bytes old = stored.get();
+            all.get(1).settings = builder -> builder.mapPolicy("m", HOUR);
+            life.restart(all.get(1), true);
+            life.eventually(() -> assertThat(life.all()).allMatch(PolicyScripts::putExpires));
+            Bytes configured = stored.get();
+
+            for (Bytes table : List.of(old, Bytes.utf8("corrupt"))) {
+                other.tell(node -> {
+                    other.join(node.store().async().clear());
+                    copies.forEach(copy -> other.join(node.store().async().put(copy, table)));
+                });
+                life.pass(4 * SECOND);
+                assertThat(life.all()).allMatch(PolicyScripts::putExpires);
+                assertThat(stored.get()).isEqualTo(configured);
+            }
+
+            other.tell(node -> map(node).setPolicy(MapPolicy.none()));
+            life.pass(4 * SECOND);
+            assertThat(life.all()).noneMatch(PolicyScripts::putExpires);
+        });
+    }
+
+    private static Set<String> keys(Instance instance) {
+        return instance.ask(node -> Set.copyOf(map(node).asMap().keySet()));
     }
 
     private static DistributedMap<String, Long> map(ElastickvNode node) {
