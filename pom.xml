@@ -95,6 +95,7 @@
         <!-- The compliance tests of ShedLock must be published for this version. -->
         <shedlock.version>6.6.1</shedlock.version>
         <!-- These are the versions that Spring Boot 3 uses. -->
+        <hibernate.version>6.6.53.Final</hibernate.version>
         <spring-framework.version>6.2.19</spring-framework.version>
         <spring-integration.version>6.5.10</spring-integration.version>
         <spring-session.version>3.5.7</spring-session.version>

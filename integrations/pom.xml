@@ -25,6 +25,7 @@
         <module>elastickv-class-path</module>
         <module>elastickv-codecs</module>
         <module>elastickv-hibernate-tests</module>
+        <module>elastickv-hibernate-7-tests</module>
         <module>elastickv-jcache</module>
         <module>elastickv-junit</module>
         <module>elastickv-lua</module>

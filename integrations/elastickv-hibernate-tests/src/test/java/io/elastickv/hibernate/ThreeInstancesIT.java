@@ -35,7 +35,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs three JVMs of {@link Instance} against PostgreSQL. Their logs are kept if the test fails. */
 @Tag("extended")
 class ThreeInstancesIT {
-    private static final List<String> STRICT = List.of("ReadWrite", "Versioned");
     private static final List<String> MUTABLE = List.of("ReadWrite", "Versioned", "Nonstrict", "Transactional");
 
     private final Process[] instances = new Process[3];
@@ -94,9 +93,7 @@ class ThreeInstancesIT {
             awaitShared("find " + type, 0);
             awaitShared("query " + type, 0);
             ask(1, "update " + type);
-            if (!type.equals("Transactional")) {
-                ask(2, "rollback " + type);
-            }
+            ask(2, "rollback " + type);
             assertRead(3, type, 1);
         }
     }
@@ -128,7 +125,8 @@ class ThreeInstancesIT {
         }
         assertRead(3, "ReadWrite", sql("select amount from read_write"));
         assertRead(3, "Versioned", sql("select amount from versioned"));
-        // The weaker strategies are correct again after an update without concurrent calls.
+        assertRead(3, "Nonstrict", sql("select amount from nonstrict"));
+        assertRead(3, "Transactional", sql("select amount from transactional"));
         for (String type : MUTABLE) {
             assertRead(3, type, ask(0, "update " + type));
         }
@@ -139,9 +137,7 @@ class ThreeInstancesIT {
         for (int step = 0; step < 200; step++) {
             String type = MUTABLE.get(random.nextInt(MUTABLE.size()));
             long least = committed.getOrDefault(type, 0L);
-            assertThat(ask(instance, "find " + type))
-                    .as(type)
-                    .isGreaterThanOrEqualTo(STRICT.contains(type) ? least : 0);
+            assertThat(ask(instance, "find " + type)).as(type).isGreaterThanOrEqualTo(least);
             assertThat(ask(instance, "query " + type)).as(type).isGreaterThanOrEqualTo(least);
             if (random.nextInt(6) == 0) {
                 committed.merge(type, ask(instance, "update " + type), Math::max);

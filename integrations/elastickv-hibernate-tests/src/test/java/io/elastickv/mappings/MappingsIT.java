@@ -7,7 +7,6 @@ import static org.hibernate.annotations.CacheConcurrencyStrategy.READ_WRITE;
 
 import io.elastickv.api.ElastickvNode;
 import io.elastickv.embedded.LocalCluster;
-import io.elastickv.jcache.ElastickvCachingProvider;
 import jakarta.persistence.ElementCollection;
 import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
@@ -20,8 +19,6 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Properties;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -31,7 +28,6 @@ import org.hibernate.annotations.Cache;
 import org.hibernate.annotations.NaturalId;
 import org.hibernate.annotations.NaturalIdCache;
 import org.hibernate.annotations.TenantId;
-import org.hibernate.cfg.Configuration;
 import org.hibernate.query.TypedParameterValue;
 import org.hibernate.type.StandardBasicTypes;
 import org.junit.jupiter.api.AfterEach;
@@ -84,7 +80,7 @@ class MappingsIT {
             .shards(1)
             .requestTimeout(Duration.ofSeconds(30))
             .startAndAwaitReady();
-    private final String url = "jdbc:h2:mem:" + UUID.randomUUID();
+    private final Factories factories = new Factories();
     private SessionFactory writer;
     private SessionFactory reader;
     private Object tenant;
@@ -92,8 +88,7 @@ class MappingsIT {
     @AfterEach
     void stop() {
         try (cluster;
-                var first = writer;
-                var second = reader) {
+                factories) {
             // Closes the factories before their nodes.
         }
     }
@@ -179,14 +174,15 @@ class MappingsIT {
                 List.of("a", "bc"),
                 List.of("ab", "c"),
                 List.of("bc", "a"));
-        Function<Session, List<Double>> results = session -> values.stream()
+        // With a result class, Hibernate 7.4 compares types by identity, and never accepts a deserialized result.
+        Function<Session, List<Object>> results = session -> values.stream()
                 .map(value -> session.createNativeQuery(
-                                "select rand() where length(concat('x', :value)) > 0", Double.class)
+                                "select rand() where length(concat('x', :value)) > 0", Object.class)
                         .setParameter("value", value)
                         .setCacheable(true)
                         .getSingleResult())
                 .toList();
-        List<Double> first = writer.fromTransaction(results);
+        List<Object> first = writer.fromTransaction(results);
         assertThat(first).doesNotHaveDuplicates();
         assertThat(read(results)).isEqualTo(first);
     }
@@ -250,20 +246,10 @@ class MappingsIT {
     }
 
     private SessionFactory factory(ElastickvNode node, String keys, Class<?>... entities) {
-        var settings = new Configuration()
-                .setProperty("hibernate.connection.url", url)
-                .setProperty("hibernate.hbm2ddl.auto", writer == null ? "create-only" : "none")
-                .setProperty("hibernate.generate_statistics", "true")
-                .setProperty("hibernate.session.events.log", "false")
-                .setProperty("hibernate.cache.use_query_cache", "true")
-                .setProperty("hibernate.cache.region_prefix", "shop")
-                .setProperty("hibernate.cache.keys_factory", keys)
-                .setProperty("hibernate.javax.cache.missing_cache_strategy", "create");
-        var properties = new Properties();
-        properties.putAll(Map.of(ElastickvCachingProvider.NODE, node));
-        var manager = new ElastickvCachingProvider().getCacheManager(null, null, properties);
-        settings.getProperties().put("hibernate.javax.cache.cache_manager", manager);
-        List.of(entities).forEach(settings::addAnnotatedClass);
-        return settings.buildSessionFactory();
+        return factories.start(node, settings -> {
+            settings.setProperty("hibernate.cache.use_query_cache", "true")
+                    .setProperty("hibernate.cache.keys_factory", keys);
+            List.of(entities).forEach(settings::addAnnotatedClass);
+        });
     }
 }

@@ -80,7 +80,11 @@ final class EntryStore<K, V> {
     }
 
     V value(Bytes stored) {
-        return decode(values, Envelope.decode(stored).value());
+        return decodeValue(Envelope.decode(stored).value());
+    }
+
+    V decodeValue(Bytes value) {
+        return decode(values, value);
     }
 
     @Nullable

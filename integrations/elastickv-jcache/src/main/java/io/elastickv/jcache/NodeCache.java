@@ -3,6 +3,7 @@ package io.elastickv.jcache;
 import static java.util.Objects.requireNonNull;
 
 import io.elastickv.jcache.Operations.Mode;
+import io.elastickv.jcache.internal.hibernate.RegionStorage;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -51,7 +52,6 @@ final class NodeCache<K, V> implements Cache<K, V> {
     private final Backend<K, V> backend;
     private final Operations<K, V> single;
     private final BulkOperations<K, V> bulk;
-    private final HibernateRegion<K, V> hibernate;
     private final Statistics statistics = new Statistics();
     private final BeanRegistration statisticsBean;
     private final BeanRegistration settingsBean;
@@ -72,7 +72,6 @@ final class NodeCache<K, V> implements Cache<K, V> {
                 : KeyLocks.local();
         single = new Operations<>(store, backend, locks, expiry, statistics, listeners.values());
         bulk = new BulkOperations<>(store, backend, single);
-        hibernate = new HibernateRegion<>(manager.node(), store, single);
         statisticsBean = new BeanRegistration("CacheStatistics", manager.getURI(), name, statistics);
         settingsBean = new BeanRegistration("CacheConfiguration", manager.getURI(), name, new SettingsBean(this));
         loading = new ThreadPoolExecutor(
@@ -93,9 +92,7 @@ final class NodeCache<K, V> implements Cache<K, V> {
     @Override
     public @Nullable V get(K key) {
         checkOpen();
-        V value = hibernate.handles(requireNonNull(key, "key"), null)
-                ? hibernate.get(key)
-                : single.read(store.encodeKey(key));
+        V value = single.read(store.encodeKey(key));
         if (value != null || !backend.readsThrough()) {
             return value;
         }
@@ -144,11 +141,12 @@ final class NodeCache<K, V> implements Cache<K, V> {
     @Override
     public void put(K key, V value) {
         check(value);
-        if (hibernate.handles(requireNonNull(key, "key"), value)) {
-            hibernate.put(key, value);
-        } else {
-            single.run(key, value, Mode.BLIND, draft -> draft.setIf(true, value));
+        if (HibernateKeys.isKey(requireNonNull(key, "key"))) {
+            throw new CacheException(
+                    "Hibernate uses the cache " + name
+                            + " without Elastickv's regions, and would read outdated rows. Use the region factory jcache, and merge the files in META-INF/services if you build a fat jar.");
         }
+        single.run(key, value, Mode.BLIND, draft -> draft.setIf(true, value));
     }
 
     @Override
@@ -331,7 +329,8 @@ final class NodeCache<K, V> implements Cache<K, V> {
 
     @Override
     public <T> T unwrap(Class<T> type) {
-        return Calls.unwrap(this, type);
+        return Calls.unwrap(
+                type == RegionStorage.class ? new CacheRegionStorage<>(manager.node(), store, single) : this, type);
     }
 
     synchronized CompleteConfiguration<K, V> settings() {

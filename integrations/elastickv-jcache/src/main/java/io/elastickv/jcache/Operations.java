@@ -12,8 +12,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.cache.CacheException;
 import javax.cache.event.EventType;
@@ -98,15 +98,22 @@ final class Operations<K, V> {
     /** Returns the cached value without locking the key or calling the loader. */
     @Nullable
     V read(Bytes key) {
+        Versioned<Bytes> found = readStored(key);
+        return found == null ? null : store.value(found.value());
+    }
+
+    /** Like {@link #read}, without decoding the entry. */
+    @Nullable
+    Versioned<Bytes> readStored(Bytes key) {
         long startNanos = System.nanoTime();
         Versioned<Bytes> found = store.read(key);
         statistics.read(found != null, startNanos);
-        if (found == null) {
-            return null;
+        if (found != null) {
+            touch(key, found);
         }
-        touch(key, found);
-        return store.value(found.value());
+        return found;
     }
+
     /** Records an access to an entry that an iterator has returned. */
     void visited(Bytes key) {
         statistics.read(true, System.nanoTime());
@@ -142,21 +149,22 @@ final class Operations<K, V> {
         }
     }
 
-    /** Stores a value if a condition holds in the same transaction. The cache writer is not called. */
-    void putIf(K key, V value, Predicate<Transaction> condition) {
+    /**
+     * Stores a value if a condition holds in the same transaction, and returns whether it held. The cache writer is not
+     * called.
+     */
+    boolean putIf(Bytes at, Bytes value, BiPredicate<Transaction, @Nullable Versioned<Bytes>> condition) {
         long startNanos = System.nanoTime();
-        Bytes at = store.encodeKey(key);
-        Change change = new Change(Intent.SET, store.encodeValue(value), Mode.BLIND);
+        Change change = new Change(Intent.SET, value, Mode.BLIND);
         try (var held = locks.lock(List.of(at))) {
-            Runnable report = store.transact(
+            return finish(store.transact(
                     at,
                     change.value,
                     null,
                     false,
-                    (transaction, found) -> condition.test(transaction)
-                            ? apply(transaction, at, found, change, null, startNanos)
-                            : Operations::reportNothing);
-            report.run();
+                    (transaction, found) -> condition.test(transaction, found)
+                            ? new Outcome<>(true, apply(transaction, at, found, change, null, startNanos))
+                            : new Outcome<>(false, Operations::reportNothing)));
         }
     }
 

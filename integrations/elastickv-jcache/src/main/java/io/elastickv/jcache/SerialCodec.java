@@ -3,6 +3,7 @@ package io.elastickv.jcache;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.internal.ObjectStreams;
+import io.elastickv.jcache.internal.hibernate.RegionEntry;
 import java.io.IOException;
 import java.io.InvalidClassException;
 import java.io.ObjectInputFilter;
@@ -50,7 +51,9 @@ record SerialCodec<T>(Class<T> type, ClassLoader loader) implements Codec<T> {
 
     @Override
     public T decode(Bytes bytes) {
-        try (var in = ObjectStreams.open(bytes.toByteArray(), loader)) {
+        // Listeners and iterators can read the cache of a Hibernate region too.
+        RegionEntry entry = RegionEntry.decode(bytes);
+        try (var in = ObjectStreams.open((entry == null ? bytes : entry.value()).toByteArray(), loader)) {
             return type.cast(in.readObject());
         } catch (InvalidClassException | ClassNotFoundException e) {
             throw new CacheException(
