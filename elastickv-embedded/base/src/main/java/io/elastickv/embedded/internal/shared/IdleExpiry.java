@@ -190,10 +190,11 @@ public final class IdleExpiry {
         checks.set(indexOf(key), null);
     }
 
-    /** Limits a reader's wait. The check continues in the background when the time is over. */
+    /** Limits a reader's wait, to five seconds at most. The check continues in the background when the time is over. */
     public CompletableFuture<Boolean> within(long nanos, CompletableFuture<Boolean> wait) {
         if (!wait.isDone()) {
-            var unused = wait.thenRun(queue.host.timer().after(Math.max(0, nanos), () -> wait.complete(false)));
+            long limitNanos = Math.min(nanos, TimeUnit.MILLISECONDS.toNanos(MAX_MARGIN_MILLIS));
+            var unused = wait.thenRun(queue.host.timer().after(Math.max(0, limitNanos), () -> wait.complete(false)));
         }
         return wait;
     }

@@ -7,7 +7,6 @@ import io.elastickv.api.Condition;
 import io.elastickv.api.DistributedMap;
 import io.elastickv.api.Expiry;
 import io.elastickv.api.KeyInfo;
-import io.elastickv.api.MultiGetResult;
 import io.elastickv.api.OutcomeUnknownException;
 import io.elastickv.api.PutOptions;
 import io.elastickv.api.Transaction;
@@ -21,6 +20,7 @@ import io.elastickv.embedded.internal.common.Futures;
 import io.elastickv.embedded.internal.shared.IdleExpiry;
 import io.elastickv.embedded.internal.transaction.CallExecutor;
 import io.elastickv.embedded.internal.watch.MapPages;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -82,33 +82,38 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
     }
 
     CompletableFuture<Optional<VersionedValue>> read(Bytes at) {
-        return read(from -> from.get(at), found -> map.recordRead(at, found.flatMap(VersionedValue::expiresAt)));
+        return read(List.of(at), from -> from.get(at), (found, key) -> found.flatMap(VersionedValue::expiresAt));
     }
 
     /** Runs a read by key, and restarts the time to idle as {@link IdleExpiry} describes. */
     private <T> CompletableFuture<T> read(
-            Function<AsyncKeyValueStore, CompletableFuture<T>> query, Function<T, CompletableFuture<Boolean>> record) {
+            List<Bytes> keys,
+            Function<AsyncKeyValueStore, CompletableFuture<T>> query,
+            BiFunction<T, Bytes, Optional<Instant>> expiry) {
         long deadlineNanos = store.deadlineNanos();
-        return query.apply(raw)
-                .thenCompose(found -> map.awaitExtension(store, record.apply(found), deadlineNanos)
-                        .thenCompose(readAgain -> readAgain
-                                ? query.apply(store.until(deadlineNanos).async())
-                                : CompletableFuture.completedFuture(found)));
-    }
-
-    private CompletableFuture<Boolean> recordAll(List<Bytes> keys, MultiGetResult found) {
-        return Futures.all(keys.stream()
-                        .map(at -> map.recordRead(
-                                at, Optional.ofNullable(found.values().get(at)).flatMap(VersionedValue::expiresAt)))
-                        .filter(extension -> extension.getNow(true)))
-                .thenApply(readAgain -> readAgain.contains(true));
+        return query.apply(raw).thenCompose(found -> {
+            List<CompletableFuture<Boolean>> late = new ArrayList<>(0);
+            for (Bytes at : keys) {
+                CompletableFuture<Boolean> extension = map.recordRead(at, expiry.apply(found, at));
+                if (extension.getNow(true)) {
+                    late.add(extension);
+                }
+            }
+            if (late.isEmpty()) {
+                return CompletableFuture.completedFuture(found);
+            }
+            return map.awaitExtension(store, Futures.all(late.stream()).thenApply(all -> true), deadlineNanos)
+                    .thenCompose(inTime -> late.stream().anyMatch(expired -> expired.getNow(false))
+                            ? query.apply(store.until(deadlineNanos).async())
+                            : CompletableFuture.completedFuture(found));
+        });
     }
 
     @Override
     public CompletableFuture<Boolean> containsKey(K key) {
         return onKey(
                 key,
-                at -> read(from -> from.metadata(at), found -> map.recordRead(at, found.flatMap(KeyInfo::expiresAt)))
+                at -> read(List.of(at), from -> from.metadata(at), (found, same) -> found.flatMap(KeyInfo::expiresAt))
                         .thenApply(Optional::isPresent));
     }
 
@@ -118,11 +123,17 @@ final class AsyncMap<K, V> implements AsyncDistributedMap<K, V> {
     }
 
     private CompletableFuture<Map<K, V>> readAll(List<Bytes> keys) {
-        return read(from -> from.getAll(keys), found -> recordAll(keys, found)).thenApply(found -> {
-            Map<K, V> values = new LinkedHashMap<>();
-            found.values().forEach((at, stored) -> values.put(format.key(at), format.value(at, stored.value())));
-            return values;
-        });
+        return read(
+                        keys,
+                        from -> from.getAll(keys),
+                        (found, at) ->
+                                Optional.ofNullable(found.values().get(at)).flatMap(VersionedValue::expiresAt))
+                .thenApply(found -> {
+                    Map<K, V> values = new LinkedHashMap<>();
+                    found.values()
+                            .forEach((at, stored) -> values.put(format.key(at), format.value(at, stored.value())));
+                    return values;
+                });
     }
 
     @Override
