@@ -137,13 +137,17 @@ public final class ReleaseUpgrade implements AutoCloseable {
 
     /** Checks that the upgraded cluster refuses a node of the release that starts with an empty directory. */
     void assertClusterRefusesTheRelease() {
+        // From 0.4.0 on, a node learns the name of the newer release in the handshake.
+        String active = from < ClusterVersion.FIFTH
+                ? "cluster version " + ClusterVersion.CURRENT
+                : ClusterVersion.describe(ClusterVersion.CURRENT);
         settings.put("patch", release);
         ProcessMember old = cluster.launchToJoin(cluster.size());
         settings.remove("patch");
         try {
             await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(old.output())
-                            .contains("has activated cluster version " + ClusterVersion.CURRENT, "update node p3"));
+                    .untilAsserted(
+                            () -> assertThat(old.output()).contains("has activated " + active, "update node p3"));
         } finally {
             old.kill();
             old.awaitEnd();
@@ -168,7 +172,7 @@ public final class ReleaseUpgrade implements AutoCloseable {
 
     private void awaitProgressEverywhere(ServicesLoad services) {
         List<CompletableFuture<String>> answers = IntStream.range(0, cluster.size())
-                .mapToObj(i -> cluster.member(i).ask("services progress"))
+                .mapToObj(i -> cluster.member(i).ask("services progress", PATIENCE))
                 .toList();
         services.awaitProgress();
         assertThat(answers).map(CompletableFuture::join).containsOnly("progressed");
@@ -198,7 +202,7 @@ public final class ReleaseUpgrade implements AutoCloseable {
 
     /** Stops the load of a member. The result is the number of iterations that the load has completed. */
     private static CompletableFuture<Long> stopServices(ProcessMember member) {
-        return member.ask("services stop").thenApply(answer -> {
+        return member.ask("services stop", PATIENCE).thenApply(answer -> {
             assertThat(answer).containsOnlyDigits();
             return Long.parseLong(answer);
         });
