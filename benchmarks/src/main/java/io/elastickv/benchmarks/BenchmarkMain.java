@@ -9,6 +9,7 @@ import io.elastickv.benchmarks.elastic.OverloadCommand;
 import io.elastickv.benchmarks.measure.OptionLimits;
 import io.elastickv.benchmarks.measure.ProcessUsage;
 import io.elastickv.benchmarks.measure.Turns;
+import io.elastickv.benchmarks.service.AccessPattern;
 import io.elastickv.benchmarks.service.ComparisonRun;
 import io.elastickv.benchmarks.service.ContentionRun;
 import io.elastickv.benchmarks.service.EvictionCommand;
@@ -172,6 +173,7 @@ public final class BenchmarkMain implements Callable<Integer> {
 
     static CommandLine commandLine(BenchmarkMain command) {
         return new CommandLine(command)
+                .registerConverter(AccessPattern.class, choice(AccessPattern.class))
                 .registerConverter(ContentionRun.Part.class, choice(ContentionRun.Part.class))
                 .registerConverter(Durability.class, choice(Durability.class))
                 .registerConverter(LoadSpreading.class, choice(LoadSpreading.class))

@@ -28,6 +28,7 @@ class BenchmarkMainTest {
         "elastic moving-hot-spot --dwell 0,--dwell 0: must be at least 1",
         "elastic speedup --sizes 0,--sizes 0: must be at least 1",
         "elastic join --plot no-such-directory/a.svg,must be a file in an existing directory",
+        "eviction --patterns frob,'frob' is not a valid choice",
         "storage --sizes 10,--sizes 10: must be within",
         "storage --rows frob,'frob' is not a valid choice",
         "storage-limits --percent 0,--percent 0: must be within",

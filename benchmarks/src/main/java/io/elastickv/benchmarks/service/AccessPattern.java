@@ -8,7 +8,7 @@ import org.apache.commons.rng.sampling.distribution.RejectionInversionZipfSample
 import org.apache.commons.rng.simple.RandomSource;
 
 /** The ways in which {@link EvictionCommand} uses a cache. */
-enum AccessPattern {
+public enum AccessPattern {
     /** Reads keys of stable popularity. */
     ZIPFIAN,
     /** Writes each entry, and reads it once when half as many entries as the cache holds have been written since. */

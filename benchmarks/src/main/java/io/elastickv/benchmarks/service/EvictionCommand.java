@@ -63,7 +63,7 @@ public final class EvictionCommand implements Callable<Integer> {
     private CommandSpec spec = CommandSpec.create();
 
     @Option(names = "--requests", paramLabel = "N", description = "The number of reads, of which half warm up.")
-    private int requests = 50_000;
+    private int requests = 30_000;
 
     @Option(names = "--storage", split = ",", paramLabel = "off-heap|heap", description = "Where values are kept.")
     private List<StorageEngine> engines = List.of(StorageEngine.HEAP, StorageEngine.OFF_HEAP);
