@@ -4,7 +4,7 @@ import io.elastickv.embedded.internal.eviction.KeyUses.Reads;
 
 /**
  * The orders in which the entries of a map can be evicted. Each order suits some workloads and fails on others, so
- * {@link Ranking} chooses one by measurement. Among equally good orders, the first constant is chosen.
+ * {@link Ranking} chooses one by measurement. The constants are listed in the order of preference.
  */
 enum EvictionOrder {
     /** Evicts the oldest entries, but spares popular ones. A miss and one later hit do not make a key popular. */

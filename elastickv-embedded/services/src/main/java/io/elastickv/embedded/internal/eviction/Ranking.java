@@ -26,7 +26,12 @@ import java.util.random.RandomGenerator;
  */
 final class Ranking {
     private static final int KEYS_PER_ORDER = 64;
-    private static final int OPEN_TRIALS = 12;
+    private static final int RECENT_TRIALS = 12;
+
+    /** Of the earlier trials, one in this many stays open, to notice keys that are read again after a long scan. */
+    private static final int TRIALS_PER_LONG_TRIAL = 6;
+
+    private static final int LONG_TRIAL_LIFETIME = 60;
 
     /** The share of the entries that must be evicted between two trials. */
     private static final double TRIAL_INTERVAL = 0.09;
@@ -34,7 +39,7 @@ final class Ranking {
     /** The share of the charged misses that remains after each trial. */
     private static final double DECAY = 0.9;
 
-    /** A read weighs this much less for each trial that it comes later, because its entry would have taken up room. */
+    /** A read weighs this much less for each newer open trial, because its entry would have taken up room. */
     private static final double LATE_READ_WEIGHT = 0.8;
 
     // An order must beat the preceding orders by both margins, so that chance does not decide.
@@ -47,7 +52,7 @@ final class Ranking {
      * @param keys the number of keys that each order named
      * @param unread the hashes of the keys that have not been read since
      */
-    private record Trial(long millis, int keys, Map<EvictionOrder, int[]> unread) {}
+    private record Trial(long number, long millis, int keys, Map<EvictionOrder, int[]> unread) {}
 
     private final KeyUses uses;
     private final Executor executor;
@@ -58,6 +63,7 @@ final class Ranking {
     private final Map<EvictionOrder, Double> misses = new EnumMap<>(EvictionOrder.class);
     private EvictionOrder order = EvictionOrder.OLDEST_UNPOPULAR;
     private double shareUntilTrial;
+    private long trialCount;
 
     /** Creates a ranking whose futures complete on {@code executor}, or on the calling thread. */
     Ranking(KeyUses uses, Executor executor) {
@@ -128,14 +134,19 @@ final class Ranking {
 
     private EvictionOrder best() {
         EvictionOrder best = order;
-        double toBeat = Double.MAX_VALUE;
+        // While the oldest entries are evicted, dead ones cannot pile up, so other orders look better than they are.
+        double toBeat = order == EvictionOrder.OLDEST ? lessMargins(misses.getOrDefault(order, 0.0)) : Double.MAX_VALUE;
         for (Map.Entry<EvictionOrder, Double> candidate : misses.entrySet()) {
             if (candidate.getValue() < toBeat) {
                 best = candidate.getKey();
-                toBeat = (1 - RELATIVE_MARGIN) * candidate.getValue() - ABSOLUTE_MARGIN;
+                toBeat = lessMargins(candidate.getValue());
             }
         }
         return best;
+    }
+
+    private static double lessMargins(double misses) {
+        return (1 - RELATIVE_MARGIN) * misses - ABSOLUTE_MARGIN;
     }
 
     private void openTrial(RankedSample ranked) {
@@ -144,9 +155,8 @@ final class Ranking {
         for (EvictionOrder candidate : EvictionOrder.values()) {
             named.put(candidate, part.hashesOfVictims(candidate));
         }
-        trials.addFirst(new Trial(uses.nowMillis(), part.victimCount(), named));
-        if (trials.size() > OPEN_TRIALS) {
-            trials.removeLast();
-        }
+        trials.addFirst(new Trial(++trialCount, uses.nowMillis(), part.victimCount(), named));
+        trials.removeIf(trial -> trialCount - trial.number
+                >= (trial.number % TRIALS_PER_LONG_TRIAL == 0 ? LONG_TRIAL_LIFETIME : RECENT_TRIALS));
     }
 }

@@ -8,9 +8,11 @@ import io.elastickv.embedded.internal.eviction.AgeSample.Age;
 import io.elastickv.embedded.internal.eviction.KeyUses.Reads;
 import io.elastickv.embedded.internal.eviction.WriteTimeline.Period;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
@@ -53,8 +55,19 @@ class RankingTest {
     void aMovingWorkingSetMissesEachKeyOnlyOnce(int size, int evictingNodes) {
         maxSize = size;
         writers = evictingNodes;
-        assertThat(missesAfterWarmUp(6_000 + 10 * size, i -> load(i / 8 + random.nextInt(size * 7 / 10))))
-                .isLessThan((6_000 + 10 * size) / 8 * 102 / 100);
+        Set<Integer> seen = new HashSet<>();
+        int warmUp = 3 * size * (3 + evictingNodes);
+        for (int i = 0; i < warmUp + 20_000; i++) {
+            int key = i / 3 + random.nextInt(size * 7 / 10);
+            boolean isNew = seen.add(key);
+            assertThat(load(key) || isNew || i < warmUp).as("read %d", i).isTrue();
+        }
+    }
+
+    @Test
+    void aHotSetSurvivesLongScansAfterTheOldestEntriesWereTheBestVictims() {
+        aMovingWorkingSetMissesEachKeyOnlyOnce(100, 1);
+        aHotSetSurvivesScans(300);
     }
 
     @ParameterizedTest
