@@ -63,9 +63,9 @@ public final class LocalCaches {
     @GuardedBy("this")
     private List<Item> sizes = List.of();
 
-    /** The size of the caches whose rules are unknown. They cannot shrink, but limit the room for cache writes. */
+    /** The caches whose rules are unknown. They cannot shrink, but limit the room for cache writes. */
     @GuardedBy("this")
-    private long unclassifiedBytes;
+    private final List<Item> unclassified = new ArrayList<>();
 
     @GuardedBy("this")
     private long sizesExpireNanos;
@@ -97,7 +97,7 @@ public final class LocalCaches {
         if (now == null) {
             return MemoryLevel.UNLIMITED;
         }
-        return now.roomBytes(now.isShort() ? excessOf(now, sizes(now)) + unclassifiedBytes : 0);
+        return now.roomBytes(now.isShort() ? excessOf(now, sizes(now)) + memoryOf(unclassified) : 0);
     }
 
     private synchronized @Nullable MemoryLevel measure() {
@@ -108,9 +108,9 @@ public final class LocalCaches {
 
     private synchronized List<Item> sizes(MemoryLevel now) {
         long beganNanos = store.nanoTime();
-        if (beganNanos - sizesExpireNanos >= 0) {
+        if (beganNanos - sizesExpireNanos >= 0 || unclassified.stream().anyMatch(cache -> ruleOf(cache) != null)) {
             sizes = CacheSample.measure(replicas.get());
-            unclassifiedBytes = 0;
+            unclassified.clear();
             rules.forgetOld();
             if (memoryOf(sizes) > now.negligibleBytes()) {
                 sizes = sizes.stream().map(this::evictablePart).toList();
@@ -122,7 +122,9 @@ public final class LocalCaches {
 
     private synchronized Item evictablePart(Item cache) {
         CacheRule rule = ruleOf(cache);
-        unclassifiedBytes += rule == null ? CacheSample.memoryOf(cache) : 0;
+        if (rule == null) {
+            unclassified.add(cache);
+        }
         return CacheSample.evictablePart(replicas.get(), cache, rule == null ? CacheRule.OFF : rule, probes);
     }
 
