@@ -24,8 +24,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
@@ -88,6 +90,7 @@ public final class Elastickv {
     private Duration electionTimeout = Duration.ofSeconds(1);
     private boolean leaseReads;
     private final Map<String, MapPolicy> mapPolicies = new TreeMap<>();
+    private Function<String, Optional<MapPolicy>> mapPolicyLookup = map -> Optional.empty();
     private int eventLoops = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
     private int maxPendingOperations = 65_536;
     private @Nullable Long maxPendingBytes;
@@ -604,6 +607,21 @@ public final class Elastickv {
     }
 
     /**
+     * Sets the policies of maps whose exact names are not known in advance. When the application opens a map on this
+     * node, the node treats the function's first policy for that map like a {@link #mapPolicy}. A policy from that
+     * method, or from a function that is added later, takes precedence.
+     *
+     * @param lookup returns the policy for the name of a map, if any; must be fast and thread-safe
+     * @return this builder
+     */
+    public Elastickv mapPolicies(Function<String, Optional<MapPolicy>> lookup) {
+        Objects.requireNonNull(lookup, "lookup");
+        Function<String, Optional<MapPolicy>> earlier = mapPolicyLookup;
+        mapPolicyLookup = map -> lookup.apply(map).or(() -> earlier.apply(map));
+        return this;
+    }
+
+    /**
      * Sets the default timeout of an operation. To use another timeout for some operations, call
      * {@link io.elastickv.api.KeyValueStore#withTimeout}. The default is 5 seconds.
      *
@@ -978,6 +996,7 @@ public final class Elastickv {
         return new NodeConfig(
                 nodeName,
                 new TreeMap<>(mapPolicies),
+                mapPolicyLookup,
                 checked,
                 new NodeConfig.Storage(
                                 directory,

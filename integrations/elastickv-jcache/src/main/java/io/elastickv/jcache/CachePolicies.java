@@ -9,6 +9,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.function.Function;
 import javax.cache.CacheException;
 
 /** Parses the properties that set the expiry, the size and the eviction of a manager's caches. Immutable. */
@@ -16,33 +17,60 @@ final class CachePolicies {
     private static final String ALL = "elastickv.jcache.";
     private static final String NAMED = ALL + "caches.";
 
+    /**
+     * The property in which the Spring Boot starter passes a function from the name of a cache to further properties.
+     * The starter cannot list these properties, because an environment variable does not spell the name exactly.
+     */
+    private static final String LOOKUP = ALL + "caches";
+
+    private static final List<String> SETTINGS = List.of("time-to-live", "time-to-idle", "max-size", "evictable");
+
     private record Settings(MapPolicy policy, Optional<Boolean> evictable) {
+        static final Settings NONE = new Settings(MapPolicy.none(), Optional.empty());
+
         Settings with(MapPolicy changed) {
             return new Settings(changed, evictable);
         }
     }
 
-    private final Settings defaults;
-    private final Map<String, Settings> named = new HashMap<>();
+    private final Map<String, String> inherited;
+    private final Map<String, String> own;
+    private final Function<String, Properties> lookup;
 
+    @SuppressWarnings("unchecked") // Properties cannot express the type of the function.
     CachePolicies(Properties inherited, Properties own) {
+        this.inherited = normalize(inherited);
+        this.own = normalize(own);
+        this.lookup = inherited.get(LOOKUP) instanceof Function<?, ?> function
+                ? (Function<String, Properties>) function
+                : cache -> new Properties();
+        // An invalid property fails the creation of the manager, not the first use of a cache.
+        merge(new Properties()).forEach((key, value) -> with(Settings.NONE, key, value));
+    }
+
+    /** Returns the properties of this provider, with settings such as {@code timeToLive} spelled with dashes. */
+    private static Map<String, String> normalize(Properties source) {
         Map<String, String> values = new HashMap<>();
-        for (Properties source : List.of(inherited, own)) {
-            source.forEach(
-                    (key, value) -> values.put(key.toString(), value.toString().trim()));
-        }
-        Settings all = new Settings(MapPolicy.none(), Optional.empty());
-        for (String setting : List.of("time-to-live", "time-to-idle", "max-size", "evictable")) {
-            String value = values.get(ALL + setting);
-            all = value == null ? all : with(all, ALL + setting, value);
-        }
-        defaults = all;
-        values.forEach((key, value) -> {
-            if (key.startsWith(NAMED)) {
-                String cache = key.substring(NAMED.length(), Math.max(NAMED.length(), key.lastIndexOf('.')));
-                named.put(cache, with(settingsOf(cache), key, value));
+        source.forEach((name, value) -> {
+            String key = name.toString();
+            String owner = key.substring(0, key.lastIndexOf('.') + 1);
+            String typed = key.substring(owner.length());
+            Optional<String> setting = SETTINGS.stream()
+                    .filter(known -> known.replace("-", "").equalsIgnoreCase(typed.replaceAll("[-_]", "")))
+                    .findAny();
+            if (key.startsWith(NAMED) || (owner.equals(ALL) && setting.isPresent())) {
+                String usual = owner + setting.orElse(typed);
+                values.put(usual, source.getOrDefault(usual, value).toString().trim());
             }
         });
+        return values;
+    }
+
+    private Map<String, String> merge(Properties lookedUp) {
+        Map<String, String> values = new HashMap<>(inherited);
+        values.putAll(normalize(lookedUp));
+        values.putAll(own);
+        return values;
     }
 
     MapPolicy of(String cache) {
@@ -55,7 +83,15 @@ final class CachePolicies {
     }
 
     private Settings settingsOf(String cache) {
-        return named.getOrDefault(cache, defaults);
+        Map<String, String> values = merge(lookup.apply(cache));
+        Settings result = Settings.NONE;
+        for (String prefix : List.of(ALL, NAMED + cache + ".")) {
+            for (String setting : SETTINGS) {
+                String value = values.get(prefix + setting);
+                result = value == null ? result : with(result, prefix + setting, value);
+            }
+        }
+        return result;
     }
 
     private static Settings with(Settings settings, String key, String value) {

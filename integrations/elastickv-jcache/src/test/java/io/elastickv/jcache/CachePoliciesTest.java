@@ -2,6 +2,7 @@ package io.elastickv.jcache;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elastickv.api.MapPolicy;
 import java.time.Duration;
 import java.util.Properties;
 import org.junit.jupiter.api.Test;
@@ -23,5 +24,15 @@ class CachePoliciesTest {
                 .of("any")
                 .timeToLive()
                 .orElseThrow();
+    }
+
+    @Test
+    void aSettingMayBeSpelledInCamelCaseOrWithUnderscores() {
+        Properties own = new Properties();
+        own.setProperty("elastickv.jcache.maxSize", "5");
+        own.setProperty("elastickv.jcache.caches.a.B.TIME_TO_LIVE", "1h");
+
+        assertThat(new CachePolicies(new Properties(), own).of("a.B"))
+                .isEqualTo(MapPolicy.none().withMaxSize(5).withTimeToLive(Duration.ofHours(1)));
     }
 }

@@ -6,9 +6,7 @@ import io.elastickv.spring.CacheProperties.Near;
 import io.elastickv.spring.CacheProperties.Single;
 import io.elastickv.spring.cache.CacheSettings;
 import io.elastickv.spring.cache.ElastickvCacheManager;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -56,13 +54,16 @@ final class ElastickvCacheAutoConfiguration {
     ElastickvCacheManager cacheManager(ElastickvNode node, ElastickvProperties properties, Environment environment) {
         Single all = properties.cache().defaults();
         CacheSettings defaults = settings(all, all);
-        Map<String, CacheSettings> named = new HashMap<>();
+        var named = new NamedProperties<>(environment, "elastickv.cache.caches", Single.class);
+        named.check(own -> settings(own, all));
+        var manager = ElastickvCacheManager.withSettings(
+                node, name -> named.find(name).map(own -> settings(own, all)).orElse(defaults));
         Binder.get(environment)
                 .bind("spring.cache.cache-names", Bindable.listOf(String.class))
                 .orElse(List.of())
-                .forEach(name -> named.put(name, defaults));
-        properties.cache().caches().forEach((name, own) -> named.put(name, settings(own, all)));
-        return new ElastickvCacheManager(node, defaults, named);
+                .forEach(manager::getCache);
+        named.names().forEach(manager::getCache);
+        return manager;
     }
 
     @Bean

@@ -13,9 +13,11 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 
 /** Gives the context's node to the JCache provider, and provides a JCache manager if Spring Boot has created none. */
 @AutoConfiguration(
@@ -56,7 +58,10 @@ final class ElastickvJCacheAutoConfiguration {
         public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
             offer = ElastickvCachingProvider.offerNode(
                     () -> beans.getBean(ElastickvNode.class),
-                    () -> beans.getBean(ElastickvProperties.class).jcache().forProvider());
+                    () -> beans.getBean(ElastickvProperties.class)
+                            .jcache()
+                            .forProvider(beans.getBean(
+                                    ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, Environment.class)));
         }
 
         @Override

@@ -246,7 +246,6 @@ record ElastickvProperties(
         }
         Optional.ofNullable(replaceDeadNodesAfter).ifPresent(builder::replaceDeadNodesAfter);
         Optional.ofNullable(watchHistoryMaxAge).ifPresent(builder::watchHistoryMaxAge);
-        maps.forEach((map, policy) -> builder.mapPolicy(map, policy.toPolicy()));
         return builder;
     }
 

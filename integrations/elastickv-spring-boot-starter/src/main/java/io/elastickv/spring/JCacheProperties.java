@@ -5,8 +5,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.core.env.Environment;
 
 /**
  * The settings of the JCache provider.
@@ -15,23 +17,54 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param timeToLive Time after which an entry expires, counted from its last write. Default: no expiry.
  * @param timeToIdle Time after which an entry expires, counted from its last use. Default: no expiry.
  * @param maxSize Maximum number of entries in a cache. Default: no limit.
- * @param caches Settings of individual caches, as NAME.time-to-live, NAME.time-to-idle and NAME.max-size. A name may
- *     contain dots.
+ * @param evictable Whether a node that is short of memory may evict all entries of a cache (true) or none (false).
+ * @param caches Settings of individual caches, as NAME.time-to-live, NAME.time-to-idle, NAME.max-size and
+ *     NAME.evictable. A name may contain dots.
  */
 record JCacheProperties(
         @Nullable Boolean enabled,
         @Nullable Duration timeToLive,
         @Nullable Duration timeToIdle,
         @Nullable Long maxSize,
+        @Nullable Boolean evictable,
         @DefaultValue Map<String, String> caches) {
-    Properties forProvider() {
-        Properties properties = new Properties();
-        BiConsumer<String, Object> set =
-                (name, value) -> properties.setProperty("elastickv.jcache." + name, value.toString());
-        Optional.ofNullable(timeToLive).ifPresent(value -> set.accept("time-to-live", value));
-        Optional.ofNullable(timeToIdle).ifPresent(value -> set.accept("time-to-idle", value));
-        Optional.ofNullable(maxSize).ifPresent(value -> set.accept("max-size", value));
-        caches.forEach((name, value) -> set.accept("caches." + name, value));
+    private static final String ALL = "elastickv.jcache.";
+
+    /** The settings of one cache. */
+    record Single(
+            @Nullable Duration timeToLive,
+            @Nullable Duration timeToIdle,
+            @Nullable Long maxSize,
+            @Nullable Boolean evictable) {
+        Properties withPrefix(String prefix) {
+            Properties properties = new Properties();
+            BiConsumer<String, Object> set = (name, value) -> properties.setProperty(prefix + name, value.toString());
+            Optional.ofNullable(timeToLive).ifPresent(value -> set.accept("time-to-live", value));
+            Optional.ofNullable(timeToIdle).ifPresent(value -> set.accept("time-to-idle", value));
+            Optional.ofNullable(maxSize).ifPresent(value -> set.accept("max-size", value));
+            Optional.ofNullable(evictable).ifPresent(value -> set.accept("evictable", value));
+            return properties;
+        }
+
+        Properties forCache(String name) {
+            return withPrefix(ALL + "caches." + name + ".");
+        }
+    }
+
+    Properties forProvider(Environment environment) {
+        var named = new NamedProperties<>(environment, ALL + "caches", Single.class);
+        if (!named.unknown().isEmpty()) {
+            throw new IllegalArgumentException("The properties " + named.unknown()
+                    + " must end in the name of a cache and time-to-live, time-to-idle, max-size or evictable.");
+        }
+        named.check(own -> {});
+        Properties properties = new Single(timeToLive, timeToIdle, maxSize, evictable).withPrefix(ALL);
+        named.names()
+                .forEach(
+                        name -> properties.putAll(named.find(name).orElseThrow().forCache(name)));
+        Function<String, Properties> lookup =
+                name -> named.open(name).map(own -> own.forCache(name)).orElseGet(Properties::new);
+        properties.put(ALL + "caches", lookup);
         return properties;
     }
 }

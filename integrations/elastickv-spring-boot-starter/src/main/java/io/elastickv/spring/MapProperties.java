@@ -1,8 +1,10 @@
 package io.elastickv.spring;
 
 import io.elastickv.api.MapPolicy;
+import io.elastickv.embedded.Elastickv;
 import java.time.Duration;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.core.env.Environment;
 
 /**
  * The policy of one map. The value 0 means no limit.
@@ -20,5 +22,21 @@ public record MapProperties(
         MapPolicy policy = maxSize == 0 ? MapPolicy.none() : MapPolicy.none().withMaxSize(maxSize);
         policy = timeToLive.isZero() ? policy : policy.withTimeToLive(timeToLive);
         return timeToIdle.isZero() ? policy : policy.withTimeToIdle(timeToIdle);
+    }
+
+    /**
+     * Passes the properties {@code elastickv.maps.*} to a builder. The starter does so for the node that it starts.
+     *
+     * @param builder the builder of a node
+     * @param environment the source of the properties
+     * @throws IllegalArgumentException if a property has an invalid value
+     */
+    public static void configure(Elastickv builder, Environment environment) {
+        var maps = new NamedProperties<>(environment, "elastickv.maps", MapProperties.class);
+        maps.check(MapProperties::toPolicy);
+        maps.names()
+                .forEach(name ->
+                        builder.mapPolicy(name, maps.find(name).orElseThrow().toPolicy()));
+        builder.mapPolicies(name -> maps.open(name).map(MapProperties::toPolicy));
     }
 }

@@ -141,6 +141,7 @@ final class NodeLauncher implements SmartInitializingSingleton, DisposableBean {
     private Elastickv customize(Elastickv builder) {
         // The node's own shutdown hook would close the node while the web server still completes its requests.
         builder.closeOnShutdown(false);
+        MapProperties.configure(builder, environment);
         customizers.forEach(customizer -> customizer.customize(builder));
         return builder;
     }

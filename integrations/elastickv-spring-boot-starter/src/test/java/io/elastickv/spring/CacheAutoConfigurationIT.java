@@ -99,8 +99,8 @@ class CacheAutoConfigurationIT {
                         "elastickv.cache.null-values=false",
                         "elastickv.cache.time-to-live=1h",
                         "elastickv.cache.near.enabled=true",
-                        "elastickv.cache.caches.stockLevels.null-values=true",
-                        "elastickv.cache.caches.stockLevels.near.enabled=false")
+                        "elastickv.cache.caches.stock-levels.nullValues=true",
+                        "elastickv.cache.caches.stock_levels.near.enabled=false")
                 .run(context -> {
                     var manager = context.getBean(ElastickvCacheManager.class);
                     assertThatIllegalArgumentException()
@@ -201,7 +201,7 @@ class CacheAutoConfigurationIT {
         application()
                 .withPropertyValues(
                         "elastickv.jcache.time-to-live=90m",
-                        "elastickv.jcache.caches.com.shop.Article.time-to-live=150m",
+                        "elastickv.jcache.caches.com.shop.article.timeToLive=150m",
                         "elastickv.jcache.caches[com.shop.Outer$Inner].time-to-live=210m")
                 .run(context -> Map.of("other", 1L, "com.shop.Article", 2L, "com.shop.Outer$Inner", 3L)
                         .forEach((name, hours) -> {

@@ -120,8 +120,16 @@ class StarterIT {
                 FreePorts.choose(),
                 "elastickv.maps.userCarts.time-to-live=1h",
                 "elastickv.maps.userCarts.time-to-idle=5m",
+                "elastickv.maps.reset-codes.TIME_TO_LIVE=1h",
                 "elastickv.maps[a.b].max-size=10")) {
             ElastickvNode node = context.getBean(ElastickvNode.class);
+            node.map("other", Codecs.utf8(), Codecs.utf8()).put("k", "v");
+            var codes = node.map("resetCodes", Codecs.utf8(), Codecs.utf8());
+            codes.put("k", "v");
+            assertThat(codes.getVersioned("k").orElseThrow().expiresAt()).isPresent();
+            codes.setPolicy(MapPolicy.none());
+            assertThat(node.map("resetCodes", Codecs.utf8(), Codecs.utf8()).policy())
+                    .isEqualTo(MapPolicy.none());
             assertThat(node.map("userCarts", Codecs.utf8(), Codecs.utf8()).policy())
                     .isEqualTo(
                             MapPolicy.none().withTimeToLive(Duration.ofHours(1)).withTimeToIdle(Duration.ofMinutes(5)));
@@ -280,6 +288,7 @@ class StarterIT {
         assertThat(Path.of("target/classes/META-INF/spring-configuration-metadata.json"))
                 .content()
                 .contains("elastickv.data-directory", "Where the node keeps its data")
+                .contains("elastickv.jcache.evictable")
                 .contains("elastickv.wait-for-meeting-place", "io.elastickv.embedded.MeetingPlaceWait");
     }
 }

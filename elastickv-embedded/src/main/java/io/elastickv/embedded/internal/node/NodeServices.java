@@ -26,6 +26,7 @@ import io.elastickv.embedded.internal.lock.SessionExpiry;
 import io.elastickv.embedded.internal.map.MapFormat;
 import io.elastickv.embedded.internal.map.MapPolicies;
 import io.elastickv.embedded.internal.map.MapServices;
+import io.elastickv.embedded.internal.map.PolicyLookup;
 import io.elastickv.embedded.internal.map.PolicyUpdates;
 import io.elastickv.embedded.internal.map.StoreMap;
 import io.elastickv.embedded.internal.map.StorePartitionedMap;
@@ -93,6 +94,7 @@ public final class NodeServices {
     final CacheRoom cacheRoom;
     private final LocalCaches caches;
     private final PolicyUpdates policyUpdates;
+    private final PolicyLookup policyLookup;
     private final ExpiryChecks expiryChecks;
     private final Coordinators coordinators;
     private final Store store;
@@ -148,6 +150,7 @@ public final class NodeServices {
                 store::nanoTime, context.clock(), store.direct()::after, store::callback, store::hasEnded));
         MapPolicies policies =
                 new MapPolicies(background, bounds, config.mapPolicies(), expiryChecks, context.clusterId());
+        this.policyLookup = new PolicyLookup(config.mapPolicyLookup(), policies);
         this.policyUpdates = new PolicyUpdates(background, context.rpc(), peers::others, policies);
         backups.afterImport(() -> {
             if (store.isActive(ClusterFeature.MAP_POLICIES)) {
@@ -209,12 +212,16 @@ public final class NodeServices {
     }
 
     <K, V> DistributedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {
-        return new StoreMap<>(store, maps, new MapFormat<>(name, keys, values));
+        MapFormat<K, V> format = new MapFormat<>(name, keys, values);
+        policyLookup.opened(name);
+        return new StoreMap<>(store, maps, format);
     }
 
     <P, S, V> PartitionedMap<P, S, V> partitionedMap(
             String name, Codec<P> partitionKeys, Codec<S> sortKeys, Codec<V> values) {
-        return StorePartitionedMap.create(store, maps, name, partitionKeys, sortKeys, values);
+        PartitionedMap<P, S, V> map = StorePartitionedMap.create(store, maps, name, partitionKeys, sortKeys, values);
+        policyLookup.opened(name);
+        return map;
     }
 
     private @Nullable StoreMap<Bytes, Bytes> mapOf(Bytes storeKey) {

@@ -13,7 +13,6 @@ import java.util.Map;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
-import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.MapPropertySource;
@@ -70,7 +69,8 @@ record TestClusterCustomizer(List<String> names) implements ContextCustomizer {
         TestCluster.Builder cluster = TestCluster.builder()
                 .names(names.toArray(String[]::new))
                 .keepRunning(0)
-                .customize(node -> tune(node, properties));
+                .customize(node -> tune(node, properties))
+                .customize(node -> MapProperties.configure(node, context.getEnvironment()));
         context.getBeanProvider(ElastickvCustomizer.class)
                 .orderedStream()
                 .forEach(customizer -> cluster.customize(customizer::customize));
@@ -96,8 +96,5 @@ record TestClusterCustomizer(List<String> names) implements ContextCustomizer {
         }
         properties.bind("elastickv.replace-dead-nodes-after", Duration.class).ifBound(node::replaceDeadNodesAfter);
         properties.bind("elastickv.watch-history-max-age", Duration.class).ifBound(node::watchHistoryMaxAge);
-        properties
-                .bind("elastickv.maps", Bindable.mapOf(String.class, MapProperties.class))
-                .ifBound(maps -> maps.forEach((map, policy) -> node.mapPolicy(map, policy.toPolicy())));
     }
 }

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 
@@ -28,7 +29,7 @@ public final class ElastickvCacheManager implements CacheManager, AutoCloseable 
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(10);
 
     private final ElastickvNode node;
-    private final CacheSettings defaults;
+    private final Function<String, CacheSettings> settingsByName;
     private final QueueBudget queues = QueueBudget.forThisHeap();
     private final Map<String, MapCache> caches = new ConcurrentHashMap<>();
 
@@ -53,15 +54,31 @@ public final class ElastickvCacheManager implements CacheManager, AutoCloseable 
      * @param named the individual settings, by cache name
      */
     public ElastickvCacheManager(ElastickvNode node, CacheSettings defaults, Map<String, CacheSettings> named) {
-        this.node = Objects.requireNonNull(node, "node");
-        this.defaults = Objects.requireNonNull(defaults, "defaults");
+        this(name -> defaults, node);
+        Objects.requireNonNull(defaults, "defaults");
         named.forEach(this::create);
+    }
+
+    private ElastickvCacheManager(Function<String, CacheSettings> settings, ElastickvNode node) {
+        this.node = Objects.requireNonNull(node, "node");
+        this.settingsByName = Objects.requireNonNull(settings, "settings");
+    }
+
+    /**
+     * Creates a manager that looks up the settings of each cache when the cache is first used.
+     *
+     * @param node the node that stores the entries
+     * @param settings returns the settings for the name of a cache; must be thread-safe
+     * @return a new manager
+     */
+    public static ElastickvCacheManager withSettings(ElastickvNode node, Function<String, CacheSettings> settings) {
+        return new ElastickvCacheManager(settings, node);
     }
 
     @Override
     public Cache getCache(String name) {
         Cache cache = caches.get(name);
-        return cache != null ? cache : create(name, defaults);
+        return cache != null ? cache : create(name, settingsByName.apply(name));
     }
 
     private Cache create(String name, CacheSettings settings) {

@@ -53,7 +53,7 @@ public final class MapPolicies {
     final Map<String, MapPolicy> configured;
 
     /** The maps that the builder has named. */
-    private final Set<String> mapsInSettings;
+    private final Set<String> mapsInSettings = ConcurrentHashMap.newKeySet();
 
     /** Is incomplete while the rules may be outdated. If a load fails, the future fails and is replaced. */
     private volatile CompletableFuture<Boolean> upToDate = new CompletableFuture<>();
@@ -74,11 +74,21 @@ public final class MapPolicies {
             ExpiryChecks expiryChecks,
             Supplier<String> clusterId) {
         this.clusterId = clusterId;
-        this.mapsInSettings = Set.copyOf(configured.keySet());
+        this.mapsInSettings.addAll(configured.keySet());
         this.store = store.patient();
         this.bounds = bounds;
         this.idleExpiry = new IdleExpiry(this.store.async(), expiryChecks, store.leasedReads()::timeToLive);
         this.configured = new ConcurrentHashMap<>(configured);
+    }
+
+    /**
+     * Adds a policy to those from the builder, unless the builder has named the map. Later writes follow the policy.
+     */
+    public void configure(String map, MapPolicy policy) {
+        if (mapsInSettings.add(map)) {
+            configured.put(map, policy);
+            invalidate();
+        }
     }
 
     /** Returns the table that this node has read last, or null if the node has never found one. */

@@ -86,7 +86,7 @@ public final class PolicyUpdates {
         });
     }
 
-    /** Writes all copies of the table. Empties {@code changes} when they are stored. */
+    /** Writes all copies of the table. Removes the stored policies from {@code changes}. */
     private CompletableFuture<Boolean> write(Map<String, MapPolicy> changes, long deadlineNanos) {
         List<Bytes> keys = IntStream.range(0, PolicyTable.COPIES)
                 .mapToObj(PolicyTable::key)
@@ -103,14 +103,17 @@ public final class PolicyUpdates {
                             .filter(PolicyTable::isReadable)
                             .findFirst()
                             .orElse(null);
-                    Bytes table = policies.changed(stored, changes);
+                    // A map that is opened meanwhile adds a change, which the next check stores.
+                    Map<String, MapPolicy> listed = new HashMap<>(changes);
+                    listed.keySet().retainAll(maps);
+                    Bytes table = policies.changed(stored, listed);
                     keys.forEach(key -> transaction.put(key, table));
                     return table;
                 })
                 .thenCompose(written -> {
                     policies.remember(written);
                     policies.invalidate(); // A read in flight may lack the changes, which no longer override the table.
-                    changes.clear();
+                    maps.forEach(changes::remove);
                     CompletableFuture<Boolean> announced = announce(deadlineNanos);
                     Futures.ignore(
                             policies.whenKnown(store, keys.get(0))

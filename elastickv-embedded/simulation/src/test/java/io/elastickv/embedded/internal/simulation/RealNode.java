@@ -45,6 +45,7 @@ import java.time.Duration;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -129,6 +130,7 @@ final class RealNode extends SimulatedProcess {
         return new NodeConfig(
                 machine.name,
                 Map.of(),
+                map -> Optional.empty(),
                 new NodeConfig.Network(machine.address(), machine.address(), contacts, null, 0, LinkFilter.OPEN),
                 new NodeConfig.Storage(
                         temporaryDirectory().resolve("/" + machine.name),

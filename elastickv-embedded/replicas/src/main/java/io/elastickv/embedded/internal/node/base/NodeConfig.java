@@ -19,8 +19,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -32,11 +34,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the name of the node
  * @param mapPolicies the policies that the node stores when it starts, by the names of their maps
+ * @param mapPolicyLookup returns the policy of a map that the application opens
  * @param wallMillis the wall clock, in milliseconds since 1970
  */
 public record NodeConfig(
         String name,
         Map<String, MapPolicy> mapPolicies,
+        Function<String, Optional<MapPolicy>> mapPolicyLookup,
         Network network,
         Storage storage,
         Consensus consensus,

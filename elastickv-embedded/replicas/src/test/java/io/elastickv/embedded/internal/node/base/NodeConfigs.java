@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Creates node configurations for tests of a node's parts. */
 public final class NodeConfigs {
@@ -27,6 +28,7 @@ public final class NodeConfigs {
         return new NodeConfig(
                 name,
                 Map.of(),
+                map -> Optional.empty(),
                 new NodeConfig.Network(
                         new PeerAddress("127.0.0.1", 1),
                         new PeerAddress("127.0.0.1", 1),
