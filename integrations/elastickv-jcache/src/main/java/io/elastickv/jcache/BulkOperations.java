@@ -108,8 +108,8 @@ record BulkOperations<K, V>(EntryStore<K, V> store, Backend<K, V> backend, Opera
     void removeAll() {
         Calls.run(store.loads::cancelAll);
         List<K> page = new ArrayList<>();
-        for (var entry : store.map.entries()) {
-            page.add(store.key(entry.getKey()));
+        for (Bytes key : store.map.asMap().keySet()) {
+            page.add(store.key(key));
             if (page.size() == REMOVALS_AT_A_TIME) {
                 removeAll(page);
                 page.clear();

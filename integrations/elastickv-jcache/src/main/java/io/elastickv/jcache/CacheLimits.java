@@ -17,6 +17,7 @@ import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.embedded.internal.shared.OpenCache;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -104,18 +105,19 @@ final class CacheLimits {
                 : 0;
     }
 
-    /** Records a read, which protects the entry from eviction and from the time to idle. */
-    void used(Bytes storeKey, @Nullable Versioned<Bytes> found) {
+    /** Records a read for the eviction and the time to idle. See {@link IdleExpiry} for the result. */
+    CompletableFuture<Boolean> used(Bytes storeKey, @Nullable Versioned<Bytes> found) {
         CacheRoom.of(node).used(storeKey);
         if (found != null && idle != null) {
             long deadlineMillis = policy.timeToLive().isEmpty()
                     ? Long.MAX_VALUE
                     : Envelope.decode(found.value()).deadlineMillis();
-            idle.accessed(
+            return idle.accessed(
                     storeKey,
                     policy.timeToIdle().orElseThrow(),
-                    found.version(),
+                    found,
                     () -> Duration.ofMillis(deadlineMillis - System.currentTimeMillis()));
         }
+        return IdleExpiry.SAFE;
     }
 }

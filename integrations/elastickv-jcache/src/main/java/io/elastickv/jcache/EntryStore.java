@@ -90,8 +90,14 @@ final class EntryStore<K, V> {
     @Nullable
     Versioned<Bytes> read(Bytes key) {
         Versioned<Bytes> found = Calls.get(() -> map.getVersioned(key)).orElse(null);
-        limits.used(map.storeKey(key), found);
-        return found;
+        boolean readAgain =
+                Calls.get(() -> limits.used(map.storeKey(key), found).join());
+        return readAgain ? Calls.get(() -> map.getVersioned(key)).orElse(null) : found;
+    }
+
+    /** Records that a committed operation has read an entry and left it unchanged. */
+    void wasRead(Bytes key, Versioned<Bytes> found) {
+        Calls.run(() -> limits.used(map.storeKey(key), found).join());
     }
 
     boolean contains(K key) {

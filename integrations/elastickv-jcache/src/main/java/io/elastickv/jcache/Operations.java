@@ -143,6 +143,9 @@ final class Operations<K, V> {
                 Runnable report = apply(transaction, at, found, change, null, startNanos);
                 return new Outcome<>(result, () -> {
                     countRead(mode, found, startNanos);
+                    if (found != null && (change.intent == Intent.NONE || change.intent == Intent.ACCESS)) {
+                        store.wasRead(at, found);
+                    }
                     report.run();
                 });
             }));

@@ -86,6 +86,15 @@ class CacheLimitsIT {
     }
 
     @Test
+    void aFailedConditionalWriteExtendsTheTimeToIdle() {
+        var cache = cache(manager("time-to-idle=80m"), "compared");
+        cache.put(1, "v");
+        cluster.store(0).expire(onlyKey("compared"), Duration.ofMinutes(5));
+        assertThat(cache.replace(1, "other", "new")).isFalse();
+        await().untilAsserted(() -> assertThat(minutesLeft("compared")).isGreaterThan(80));
+    }
+
+    @Test
     void aSystemPropertyLimitsTheSize() {
         System.setProperty("elastickv.jcache.caches.bounded.max-size", "10");
         try {

@@ -108,11 +108,6 @@ public final class IdleExpiry {
         return entry.timeToLive().filter(left -> left.compareTo(enough) >= 0).isEmpty();
     }
 
-    /** Extends the expiry of one version of an entry if necessary, for a reader that does not wait. */
-    public void accessed(Bytes key, Duration timeToIdle, long version, Supplier<Duration> limit) {
-        var unused = accessed(key, timeToIdle, Optional.empty(), extension(key, timeToIdle, version, limit));
-    }
-
     /**
      * Extends the expiry of a cache's entry if necessary, to at most the time that {@code limit} supplies. The future
      * completes within two seconds, on a thread that must not run the application's code. See {@link #callbacks}.
