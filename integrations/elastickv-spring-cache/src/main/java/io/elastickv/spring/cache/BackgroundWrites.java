@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * put therefore turns into a removal of the key. There are three such cases:
  *
  * <ul>
- *   <li>The put fails.
+ *   <li>The put fails. The exception is state that a full node refuses to replace, which keeps its value.
  *   <li>The value does not fit into the {@link QueueBudget}, the heap limit for queued writes.
  *   <li>While a put waits in the queue, another write fails, which suggests an outage. During the outage, other nodes
  *       may change or evict the key of the queued put. The queued value would then be outdated.

@@ -1,5 +1,6 @@
 package io.elastickv.spring.cache;
 
+import io.elastickv.embedded.internal.shared.FullNode;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.elastickv.api.Batch;
@@ -70,6 +71,7 @@ final class CacheEntries implements BackgroundWrites.Target {
     private final CacheCounters counters;
     private final @Nullable IdleExpiry idleExpiry;
     private final RareWarning unreadable;
+    private final RareWarning stateRefused;
 
     CacheEntries(ElastickvNode node, String name, CacheSettings settings, CacheCounters counters) {
         this.node = node;
@@ -83,6 +85,8 @@ final class CacheEntries implements BackgroundWrites.Target {
         this.counters = counters;
         this.idleExpiry =
                 settings.timeToIdle().map(time -> new IdleExpiry(node)).orElse(null);
+        this.stateRefused = new RareWarning("A full node has refused a background put to the cache " + name + ". The"
+                + " entry is state, and keeps its previous value. Add memory to the cluster, or make the cache evictable.");
         this.unreadable = new RareWarning("An entry of the cache " + name + " cannot be read and is treated as a miss."
                 + " The class or the codec of the value may have changed. The next put or load replaces the entry.");
     }
@@ -225,16 +229,28 @@ final class CacheEntries implements BackgroundWrites.Target {
                 .thenCompose(before -> before.values().containsKey(marker)
                         ? store.async().delete(marker).thenApply(any -> before)
                         : completedFuture(before))
-                .thenCompose(before -> {
-                    Bytes old = valueIn(before, key);
-                    Bytes marked = memory.keeps(old) ? asState(value) : value;
-                    return memory.writeIfRoomAsync(
-                            key, marked, old, () -> map.async().put(key, marked));
+                .thenCompose(before -> putAsync(key, value, before));
+    }
+
+    private CompletableFuture<?> putAsync(String key, Bytes value, MultiGetResult before) {
+        Bytes old = valueIn(before, key);
+        boolean state = memory.keeps(old);
+        Bytes marked = state ? asState(value) : value;
+        return memory.writeIfRoomAsync(key, marked, old, () -> map.async().put(key, marked))
+                .handle((written, failure) -> {
+                    boolean stored = count(failure == null ? written.isPresent() : refused(failure));
+                    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+                    if (state && cause != null && FullNode.isRefusal(cause)) {
+                        stateRefused.log(cause);
+                        return Optional.<VersionedValue>empty();
+                    }
+                    return Optional.ofNullable(stored ? null : before.values().get(map.storeKey(key)));
                 })
-                .thenApply(Optional::isPresent)
-                .exceptionally(this::refused)
-                .thenCompose(stored ->
-                        count(stored) ? completedFuture(true) : map.async().remove(key));
+                .thenCompose(outdated -> outdated.isEmpty()
+                        ? completedFuture(true)
+                        : store.async()
+                                .delete(map.storeKey(key), Condition.versionIs(outdated.get().version()))
+                                .thenApply(any -> true));
     }
 
     private @Nullable Bytes valueIn(MultiGetResult read, String key) {

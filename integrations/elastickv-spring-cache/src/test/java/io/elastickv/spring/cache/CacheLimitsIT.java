@@ -170,6 +170,21 @@ class CacheLimitsIT {
     }
 
     @Test
+    void aRefusedBackgroundPutRemovesACopyButKeepsState() {
+        Cache cache = cache(DEFAULTS.withBackgroundWrites());
+        cache.put("copy", "outdated");
+        cache.putIfAbsent("claimed", "pending");
+        await().atMost(Duration.ofSeconds(60)).until(() -> stored().size() == 2);
+        Ballast.fill(cluster);
+
+        cache.put("claimed", LARGE);
+        cache.put("copy", LARGE);
+
+        assertThat(cache.putIfAbsent("claimed", "second")).extracting(Cache.ValueWrapper::get).isEqualTo("pending");
+        await().atMost(Duration.ofSeconds(60)).until(() -> stored().size() == 1);
+    }
+
+    @Test
     void aFullNodeServesLoadsAndDropsOutdatedValues() {
         Cache cache = cache(DEFAULTS);
         cache.put("k", "old");
