@@ -1,5 +1,7 @@
 package io.elastickv.jcache;
 
+import io.elastickv.embedded.internal.shared.ClusterFeature;
+import java.util.concurrent.atomic.AtomicInteger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -150,20 +152,32 @@ class CacheEvictionIT {
 
     @Test
     void aCacheOfRelease040ContinuesToGiveWayUnlessItReceivesOnlyState() {
+        var version = new AtomicInteger(ClusterVersion.FIFTH);
         try (var upgraded = LocalCluster.builder()
                 .nodes(1)
                 .shards(1)
                 .requestTimeout(PATIENCE)
-                .customize((i, builder) -> builder.memoryLimit(64L << 20).maxClusterVersion(ClusterVersion.FIFTH))
+                .customize((i, builder) -> builder.memoryLimit(64L << 20).maxClusterVersion(version.get()))
                 .startAndAwaitReady()) {
             node = upgraded.node(0);
             storeUnmarked("pages", 20);
             storeUnmarked("tokens", 30);
+            storeUnmarked("opened late", 20);
             open("pages", "").put("new", SMALL);
+            open("tokens", "").putIfAbsent("new", SMALL);
+            awaitStoredRules(3);
+            version.set(ClusterVersion.CURRENT);
+            upgraded.stop(0);
+            upgraded.restart(0);
+            node = upgraded.node(0);
+            node.awaitReady(PATIENCE);
+            NodeInternals.of(node).whenActive(ClusterFeature.MARKED_CACHE_ENTRIES).join();
+            open("opened late", "").put("new", SMALL);
             open("tokens", "").putIfAbsent("new", SMALL);
             fillTo(0.85);
 
             await().atMost(PATIENCE).until(() -> stored("pages").size() < 12);
+            await().atMost(PATIENCE).until(() -> stored("opened late").size() < 12);
             assertThat(stored("tokens").size()).isEqualTo(31);
         }
     }

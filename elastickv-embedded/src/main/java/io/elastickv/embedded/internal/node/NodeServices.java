@@ -1,5 +1,6 @@
 package io.elastickv.embedded.internal.node;
 
+import io.elastickv.embedded.internal.eviction.InheritedCaches;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.DistributedMap;
@@ -247,7 +248,11 @@ public final class NodeServices {
                 this::replicas,
                 guard::bytesToEvict,
                 messages::keyspaceEvents);
-        context.threads().everyUnlessIdle(EvictionRounds.CHECK_MILLIS, () -> rounds.check(guard.hasMuchData()));
+        InheritedCaches inherited = new InheritedCaches(store, context.threads().readers(), this::replicas);
+        context.threads().everyUnlessIdle(EvictionRounds.CHECK_MILLIS, () -> {
+            inherited.check();
+            rounds.check(guard.hasMuchData());
+        });
     }
 
     private List<ShardStateMachine> replicas() {

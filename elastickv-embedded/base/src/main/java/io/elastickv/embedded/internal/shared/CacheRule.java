@@ -12,13 +12,15 @@ public enum CacheRule {
     REGION,
     /** The cache comes from a release that never evicted JCache entries. */
     INHERITED_OFF,
+    /** The cache comes from release 0.4.0, and may hold only state. The first copy leads to {@link #INHERITED_ON}. */
+    INHERITED_UNDECIDED,
     /** The cache comes from release 0.4.0, and the entries of that release continue to give way. */
     INHERITED_ON;
 
     /** Returns whether entries of a kind may be evicted, and whether a put of such an entry may be skipped. */
     public boolean evicts(CacheEntryKind kind) {
         return switch (this) {
-            case DEFAULT -> kind == CacheEntryKind.COPY;
+            case DEFAULT, INHERITED_UNDECIDED -> kind == CacheEntryKind.COPY;
             case ON, REGION -> true;
             case OFF, INHERITED_OFF -> false;
             case INHERITED_ON -> kind != CacheEntryKind.STATE;

@@ -143,8 +143,11 @@ final class RuleKeeper implements OpenCache {
         if (own != null) {
             return completedFuture(stored == CacheRule.REGION ? stored : own);
         }
-        // A removed setting no longer applies. However, a running instance leaves OFF to the instances that replace it.
         CacheRule last = chosen;
+        if (stored == CacheRule.INHERITED_UNDECIDED) {
+            return completedFuture(last == CacheRule.INHERITED_OFF ? last : CacheRule.INHERITED_ON);
+        }
+        // A removed setting no longer applies. However, a running instance leaves OFF to the instances that replace it.
         if (stored != CacheRule.DEFAULT && stored != CacheRule.ON && (stored != CacheRule.OFF || last != null)) {
             return completedFuture(stored);
         }
@@ -155,8 +158,7 @@ final class RuleKeeper implements OpenCache {
                 || (last != null && store.isActive(ClusterFeature.MARKED_CACHE_ENTRIES))) {
             return completedFuture(CacheRule.DEFAULT);
         }
-        // The values of 0.3.0 and 0.4.0 look alike. Only the cluster version shows which release ran last.
-        if (store.isActive(ClusterFeature.EVICTED_JCACHE) && !store.isActive(ClusterFeature.MARKED_CACHE_ENTRIES)) {
+        if (InheritedCaches.hasVersionOf040(store)) {
             return completedFuture(CacheRule.INHERITED_ON);
         }
         return startsUnmarked(0).thenApply(old -> old ? CacheRule.INHERITED_OFF : CacheRule.DEFAULT);
@@ -188,7 +190,7 @@ final class RuleKeeper implements OpenCache {
     private CompletableFuture<Boolean> adopt(Optional<VersionedValue> found, CacheRule rule) {
         CacheRule before = StoredRules.decode(found);
         // A cache of 0.4.0 that receives only conditional writes holds state, so its old entries must stay.
-        CacheRule after = rule == CacheRule.INHERITED_ON && before != rule && !holdsCopies ? CacheRule.DEFAULT : rule;
+        CacheRule after = rule == CacheRule.INHERITED_ON && before != rule && !holdsCopies ? CacheRule.INHERITED_UNDECIDED : rule;
         return (after == before ? completedFuture(true) : replace(found, after)).thenApply(stored -> {
             if (stored) {
                 if (after != before && after == CacheRule.INHERITED_OFF) {

@@ -43,6 +43,17 @@ public final class CacheSample {
         return List.copyOf(caches.values());
     }
 
+    /** Returns the names of the maps in which the replicas hold JCache caches. */
+    public static List<String> jcacheMaps(List<ShardStateMachine> replicas) {
+        return replicas.stream()
+                .map(replica -> replica.read(state -> state.store.mapPrefixes(new byte[0], Integer.MAX_VALUE)))
+                .flatMap(List::stream)
+                .map(ReservedKeys::mapName)
+                .filter(map -> map.startsWith(CacheRoom.JCACHE_PREFIX) && CacheRoom.isCache(map))
+                .distinct()
+                .toList();
+    }
+
     private static List<Item> cachesOf(AppliedState state) {
         return state.store.mapPrefixes(new byte[0], Integer.MAX_VALUE).stream()
                 .filter(prefix -> !state.owned.isEmpty() && CacheRoom.isCache(ReservedKeys.mapName(prefix)))
