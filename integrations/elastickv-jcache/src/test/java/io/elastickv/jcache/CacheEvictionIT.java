@@ -1,7 +1,5 @@
 package io.elastickv.jcache;
 
-import io.elastickv.embedded.internal.shared.ClusterFeature;
-import java.util.concurrent.atomic.AtomicInteger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -15,12 +13,14 @@ import io.elastickv.api.OverloadedException;
 import io.elastickv.embedded.Ballast;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.embedded.internal.common.ClusterVersion;
+import io.elastickv.embedded.internal.shared.ClusterFeature;
 import io.elastickv.embedded.internal.shared.HiddenKeys;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import javax.cache.Cache;
 import javax.cache.event.EventType;
@@ -171,7 +171,9 @@ class CacheEvictionIT {
             upgraded.restart(0);
             node = upgraded.node(0);
             node.awaitReady(PATIENCE);
-            NodeInternals.of(node).whenActive(ClusterFeature.MARKED_CACHE_ENTRIES).join();
+            NodeInternals.of(node)
+                    .whenActive(ClusterFeature.MARKED_CACHE_ENTRIES)
+                    .join();
             open("opened late", "").put("new", SMALL);
             open("tokens", "").putIfAbsent("new", SMALL);
             fillTo(0.85);

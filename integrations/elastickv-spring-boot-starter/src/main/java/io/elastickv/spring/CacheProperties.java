@@ -14,6 +14,8 @@ import org.springframework.util.unit.DataSize;
  * @param timeToIdle Time after which an entry expires, counted from its last use. Default: no expiry.
  * @param maxSize Maximum number of entries in a cache. Default: no limit.
  * @param maxBytes Maximum size of a cache. Even without this limit, caches leave memory free for other data.
+ * @param evictable Whether a node that is short of memory may evict all entries of a cache (true) or none (false).
+ *     Default: all entries except those that putIfAbsent has created.
  * @param maxLoadWait How long a call with sync=true waits for another caller's load. Default: 30s.
  * @param backgroundWrites Whether put, evict and clear return before the cluster has applied them, on all threads.
  *     Default: false.
@@ -28,6 +30,7 @@ record CacheProperties(
         @Nullable Duration timeToIdle,
         @Nullable Long maxSize,
         @Nullable DataSize maxBytes,
+        @Nullable Boolean evictable,
         @Nullable Duration maxLoadWait,
         @Nullable Boolean backgroundWrites,
         @Nullable Boolean nullValues,
@@ -41,6 +44,7 @@ record CacheProperties(
             @Nullable Duration timeToIdle,
             @Nullable Long maxSize,
             @Nullable DataSize maxBytes,
+            @Nullable Boolean evictable,
             @Nullable Duration maxLoadWait,
             @Nullable Boolean backgroundWrites,
             @Nullable Boolean nullValues,
@@ -66,6 +70,15 @@ record CacheProperties(
     /** Returns the settings of a cache that has no settings of its own. */
     Single defaults() {
         return new Single(
-                timeToLive, timeToIdle, maxSize, maxBytes, maxLoadWait, backgroundWrites, nullValues, hashTags, near);
+                timeToLive,
+                timeToIdle,
+                maxSize,
+                maxBytes,
+                evictable,
+                maxLoadWait,
+                backgroundWrites,
+                nullValues,
+                hashTags,
+                near);
     }
 }

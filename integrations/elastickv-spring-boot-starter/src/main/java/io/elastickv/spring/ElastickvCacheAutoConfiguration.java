@@ -82,6 +82,7 @@ final class ElastickvCacheAutoConfiguration {
                 .orElse(result);
         result =
                 pick(own, all, Single::maxLoadWait).map(result::withMaxLoadWait).orElse(result);
+        result = pick(own, all, Single::evictable).map(result::withEvictable).orElse(result);
         result = pick(own, all, Single::backgroundWrites).orElse(false) ? result.withBackgroundWrites() : result;
         result = pick(own, all, Single::nullValues).orElse(true) ? result : result.withoutNullValues();
         result = pick(own, all, Single::hashTags).orElse(true) ? result : result.withoutHashTags();

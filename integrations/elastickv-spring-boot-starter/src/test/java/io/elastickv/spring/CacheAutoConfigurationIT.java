@@ -2,6 +2,7 @@ package io.elastickv.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Logger;
@@ -9,6 +10,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.elastickv.api.Codecs;
 import io.elastickv.api.ElastickvNode;
+import io.elastickv.api.OverloadedException;
 import io.elastickv.spring.cache.ElastickvCacheManager;
 import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -117,6 +119,22 @@ class CacheAutoConfigurationIT {
                                             .orElseThrow()
                                             .expiresAt())
                                     .isPresent());
+                });
+    }
+
+    @Test
+    void onlyAnEvictableCacheSkipsAPutThatFindsNoRoom() {
+        application()
+                .withPropertyValues(
+                        "elastickv.cache.max-bytes=1KB",
+                        "elastickv.cache.evictable=false",
+                        "elastickv.cache.caches.pages.evictable=true")
+                .run(context -> {
+                    var manager = context.getBean(ElastickvCacheManager.class);
+                    manager.getCache("pages").put("key", new byte[2_000]);
+                    assertThat(manager.statistics("pages").skippedPuts()).isEqualTo(1);
+                    assertThatThrownBy(() -> manager.getCache("tokens").put("key", new byte[2_000]))
+                            .isInstanceOf(OverloadedException.class);
                 });
     }
 

@@ -1,6 +1,5 @@
 package io.elastickv.embedded.internal.node;
 
-import io.elastickv.embedded.internal.eviction.InheritedCaches;
 import io.elastickv.api.Bytes;
 import io.elastickv.api.Codec;
 import io.elastickv.api.DistributedMap;
@@ -13,6 +12,7 @@ import io.elastickv.embedded.internal.client.Store;
 import io.elastickv.embedded.internal.common.RpcMethods;
 import io.elastickv.embedded.internal.eviction.EvictionPeers;
 import io.elastickv.embedded.internal.eviction.EvictionRounds;
+import io.elastickv.embedded.internal.eviction.InheritedCaches;
 import io.elastickv.embedded.internal.eviction.KeyUses;
 import io.elastickv.embedded.internal.eviction.LocalCaches;
 import io.elastickv.embedded.internal.eviction.NodeCacheRoom;

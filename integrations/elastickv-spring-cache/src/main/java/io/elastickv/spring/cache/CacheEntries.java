@@ -1,6 +1,5 @@
 package io.elastickv.spring.cache;
 
-import io.elastickv.embedded.internal.shared.FullNode;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.elastickv.api.Batch;
@@ -20,6 +19,7 @@ import io.elastickv.api.PutOptions;
 import io.elastickv.api.Versioned;
 import io.elastickv.api.VersionedValue;
 import io.elastickv.embedded.internal.shared.ClusterFeature;
+import io.elastickv.embedded.internal.shared.FullNode;
 import io.elastickv.embedded.internal.shared.IdleExpiry;
 import io.elastickv.embedded.internal.shared.NodeInternals;
 import io.elastickv.embedded.internal.shared.PendingLoads;
@@ -85,8 +85,9 @@ final class CacheEntries implements BackgroundWrites.Target {
         this.counters = counters;
         this.idleExpiry =
                 settings.timeToIdle().map(time -> new IdleExpiry(node)).orElse(null);
-        this.stateRefused = new RareWarning("A full node has refused a background put to the cache " + name + ". The"
-                + " entry is state, and keeps its previous value. Add memory to the cluster, or make the cache evictable.");
+        this.stateRefused = new RareWarning(
+                "A full node has refused a background put to the cache " + name + ". The"
+                        + " entry is state, and keeps its previous value. Add memory to the cluster, or make the cache evictable.");
         this.unreadable = new RareWarning("An entry of the cache " + name + " cannot be read and is treated as a miss."
                 + " The class or the codec of the value may have changed. The next put or load replaces the entry.");
     }
@@ -249,7 +250,9 @@ final class CacheEntries implements BackgroundWrites.Target {
                 .thenCompose(outdated -> outdated.isEmpty()
                         ? completedFuture(true)
                         : store.async()
-                                .delete(map.storeKey(key), Condition.versionIs(outdated.get().version()))
+                                .delete(
+                                        map.storeKey(key),
+                                        Condition.versionIs(outdated.get().version()))
                                 .thenApply(any -> true));
     }
 

@@ -180,7 +180,9 @@ class CacheLimitsIT {
         cache.put("claimed", LARGE);
         cache.put("copy", LARGE);
 
-        assertThat(cache.putIfAbsent("claimed", "second")).extracting(Cache.ValueWrapper::get).isEqualTo("pending");
+        assertThat(cache.putIfAbsent("claimed", "second"))
+                .extracting(Cache.ValueWrapper::get)
+                .isEqualTo("pending");
         await().atMost(Duration.ofSeconds(60)).until(() -> stored().size() == 1);
     }
 

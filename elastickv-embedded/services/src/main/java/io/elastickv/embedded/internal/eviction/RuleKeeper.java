@@ -190,7 +190,8 @@ final class RuleKeeper implements OpenCache {
     private CompletableFuture<Boolean> adopt(Optional<VersionedValue> found, CacheRule rule) {
         CacheRule before = StoredRules.decode(found);
         // A cache of 0.4.0 that receives only conditional writes holds state, so its old entries must stay.
-        CacheRule after = rule == CacheRule.INHERITED_ON && before != rule && !holdsCopies ? CacheRule.INHERITED_UNDECIDED : rule;
+        CacheRule after =
+                rule == CacheRule.INHERITED_ON && before != rule && !holdsCopies ? CacheRule.INHERITED_UNDECIDED : rule;
         return (after == before ? completedFuture(true) : replace(found, after)).thenApply(stored -> {
             if (stored) {
                 if (after != before && after == CacheRule.INHERITED_OFF) {
