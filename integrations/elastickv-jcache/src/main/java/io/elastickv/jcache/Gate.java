@@ -1,5 +1,6 @@
 package io.elastickv.jcache;
 
+import io.elastickv.embedded.internal.shared.Uninterruptibly;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.slf4j.Logger;
@@ -35,18 +36,14 @@ final class Gate {
         if (inside.getReadHoldCount() > 0) {
             return;
         }
-        try {
-            if (inside.writeLock().tryLock(Calls.PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-                inside.writeLock().unlock();
-            } else {
-                LOG.warn(
-                        "Waited {} s for a running call to a cache listener or loader to return before"
-                                + " closing that listener or loader. Closing continues although the call is still"
-                                + " running.",
-                        Calls.PATIENCE_SECONDS);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (Uninterruptibly.await(TimeUnit.SECONDS.toNanos(Calls.PATIENCE_SECONDS), inside.writeLock()::tryLock)) {
+            inside.writeLock().unlock();
+        } else {
+            LOG.warn(
+                    "Waited {} s for a running call to a cache listener or loader to return before"
+                            + " closing that listener or loader. Closing continues although the call is still"
+                            + " running.",
+                    Calls.PATIENCE_SECONDS);
         }
     }
 }
