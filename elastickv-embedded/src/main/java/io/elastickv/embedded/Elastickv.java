@@ -609,7 +609,8 @@ public final class Elastickv {
     /**
      * Sets the policies of maps whose exact names are not known in advance. When the application opens a map on this
      * node, the node treats the function's first policy for that map like a {@link #mapPolicy}. A policy from that
-     * method, or from a function that is added later, takes precedence.
+     * method, or from a function that is added later, takes precedence. Opening a map throws an
+     * {@link io.elastickv.api.InvalidRequestException} if the policies of all maps would exceed 64 KiB.
      *
      * @param lookup returns the policy for the name of a map, if any; must be fast and thread-safe
      * @return this builder

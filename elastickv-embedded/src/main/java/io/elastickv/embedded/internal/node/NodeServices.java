@@ -226,7 +226,11 @@ public final class NodeServices {
     }
 
     private @Nullable StoreMap<Bytes, Bytes> mapOf(Bytes storeKey) {
-        return maps.mapOf(store, storeKey);
+        StoreMap<Bytes, Bytes> map = maps.mapOf(store, storeKey);
+        if (map != null) {
+            policyLookup.usedByFunction(map.name());
+        }
+        return map;
     }
 
     KeyWatch<Bytes, Bytes> watch(Bytes key, boolean exact) {

@@ -52,6 +52,9 @@ public final class MapPolicies {
     /** The policies from the builder that are not stored yet. They override the table on this node. */
     final Map<String, MapPolicy> configured;
 
+    /** The rules from the builder for maps that functions have used. They apply until the table names the map. */
+    final Map<String, MapRule> provisional = new ConcurrentHashMap<>();
+
     /** The maps that the builder has named. */
     private final Set<String> mapsInSettings = ConcurrentHashMap.newKeySet();
 
@@ -83,9 +86,18 @@ public final class MapPolicies {
 
     /**
      * Adds a policy to those from the builder, unless the builder has named the map. Later writes follow the policy.
+     *
+     * @throws io.elastickv.api.InvalidRequestException if the table has no room for the policy
      */
     public void configure(String map, MapPolicy policy) {
-        if (mapsInSettings.add(map)) {
+        if (!mapsInSettings.contains(map)) {
+            // A policy that does not fit would keep this node from storing or restoring any policy.
+            Map<String, MapPolicy> pending = new HashMap<>(configured); // Read first, because they move to the table.
+            PolicyTable trial = PolicyTable.decode(table);
+            trial.policies().putAll(pending);
+            trial.policies().put(map, policy);
+            trial.checkSize();
+            mapsInSettings.add(map);
             configured.put(map, policy);
             invalidate();
         }
@@ -99,7 +111,7 @@ public final class MapPolicies {
 
     MapRule ruleOf(String map) {
         Map<String, MapRule> known = rules;
-        return known == null ? MapRule.NONE : known.getOrDefault(map, MapRule.NONE);
+        return known == null ? MapRule.NONE : known.getOrDefault(map, provisional.getOrDefault(map, MapRule.NONE));
     }
 
     /** Creates and starts a call on a key as soon as {@link #ruleOf} is up to date. */
@@ -292,7 +304,9 @@ public final class MapPolicies {
             return false;
         }
         policies.putAll(configured);
-        Map<String, MapRule> before = Objects.requireNonNullElse(rules, Map.of());
+        latest.mapsInSettings().forEach(map -> policies.putIfAbsent(map, MapPolicy.none()));
+        Map<String, MapRule> before = new HashMap<>(provisional);
+        before.putAll(Objects.requireNonNullElse(rules, Map.of()));
         Map<String, MapRule> after = new HashMap<>();
         policies.forEach((map, policy) -> after.put(map, MapRule.of(map, policy)));
         table = stored == null ? null : latest.encode();

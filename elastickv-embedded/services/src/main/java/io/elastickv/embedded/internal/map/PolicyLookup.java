@@ -17,6 +17,16 @@ public final class PolicyLookup {
         this.policies = policies;
     }
 
+    /**
+     * Prepares for a registered function's access to a map. The caller may have opened the map on another node, which
+     * has not stored the policy yet. This node stores nothing, because that could undo a later {@code setPolicy}.
+     */
+    public void usedByFunction(String map) {
+        if (!policies.provisional.containsKey(map)) {
+            function.apply(map).ifPresent(policy -> policies.provisional.putIfAbsent(map, MapRule.of(map, policy)));
+        }
+    }
+
     /** Returns when the map's policy is in force on this node, also if another thread opens the map concurrently. */
     public void opened(String map) {
         if (!found.containsKey(map)) {

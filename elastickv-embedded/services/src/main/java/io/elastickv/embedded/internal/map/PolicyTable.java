@@ -57,6 +57,11 @@ final class PolicyTable {
         return policies;
     }
 
+    /** Returns the maps that the settings of any node have named, even if their policies have been removed. */
+    Set<String> mapsInSettings() {
+        return revisions.keySet();
+    }
+
     /** Changes a policy deliberately. The time orders the changes even if the earlier revision was deleted. */
     void change(String map, MapPolicy policy, boolean inSettings, String clusterId, long wallMillis) {
         policies.put(map, policy);
@@ -65,6 +70,10 @@ final class PolicyTable {
             revisions.put(
                     map, new Revision(hash(clusterId), Math.max(wallMillis, before == null ? 1 : before.number + 1)));
         }
+        checkSize();
+    }
+
+    void checkSize() {
         if (encode(Map.of()).length() > MAX_BYTES) {
             throw ApiMapping.invalid("The policies of all maps exceed 64 KiB. Remove the policies of unused maps.");
         }
