@@ -31,7 +31,7 @@ import org.springframework.util.unit.DataSize;
  * @param clusterName Name that distinguishes the clusters that meet in one database. Default: default.
  * @param backup Settings of the older states in the meeting place.
  * @param waitForMeetingPlace When a write is acknowledged only after it is stored in the meeting place. With
- *     when-alone, which is recommended, the loss of one machine loses nothing. Default: never.
+ *     when-alone, which is recommended, the crash of one instance loses nothing. Default: never.
  * @param acceptLossAutomatically Whether disposable nodes continue from the best remaining copy after the loss of a
  *     majority, without an operator. Acknowledged writes may then be lost.
  * @param handOverTimeout Maximum time for which a stopping disposable node hands over its data. Default: 25s.
