@@ -9,18 +9,22 @@ import io.elastickv.api.Codecs;
 import io.elastickv.api.Limits;
 import io.elastickv.embedded.LocalCluster;
 import io.elastickv.mappings.Items.Change;
+import io.elastickv.mappings.Items.Folder;
 import io.elastickv.mappings.Items.Item;
+import jakarta.persistence.LockModeType;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.hibernate.Session;
 import org.hibernate.SessionEventListener;
 import org.hibernate.SessionFactory;
 import org.hibernate.cache.jcache.internal.JCacheRegionFactory;
+import org.hibernate.query.Query;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -54,6 +58,7 @@ class ChangesIT {
         return factories.start(cluster.node(node), settings -> {
             Items.addTo(settings);
             settings.setProperty("hibernate.cache.use_query_cache", "true");
+            settings.setProperty("hibernate.cache.auto_evict_collection_cache", "true");
             settings.getProperties().put("hibernate.cache.region.factory_class", regionFactory);
         });
     }
@@ -234,6 +239,59 @@ class ChangesIT {
         writer.inTransaction(session -> session.createNativeMutationQuery("update Tagged_tags set tags = 'native'")
                 .executeUpdate());
         assertCached(reader, item::readTags, "native");
+    }
+
+    @Test
+    void anInverseCollectionFollowsItsElements() {
+        var parent = insert(new Folder());
+        Function<Session, Object> size =
+                session -> session.find(Folder.class, parent.id).children.size();
+        assertCached(reader, size, 0);
+        var child = new Folder();
+        child.parent = parent;
+        insert(child);
+        assertCached(reader, size, 1);
+        child.parent = null;
+        Change.STATELESS_UPDATE.commit(writer, child);
+        assertCached(reader, size, 0);
+    }
+
+    @Test
+    void aForcedVersionIncrementIsVisible() {
+        long id = insert(new Folder()).id;
+        String row = "from Folder where id = " + id;
+        List<BiConsumer<Session, LockModeType>> increments = List.of(
+                (session, mode) ->
+                        session.createQuery(row, Folder.class).setLockMode(mode).list(),
+                (session, mode) -> session.find(Folder.class, id, mode),
+                (session, mode) -> session.find(Folder.class, session.find(Folder.class, id).id, mode),
+                (session, mode) -> session.lock(session.find(Folder.class, id), mode),
+                (session, mode) -> session.refresh(session.find(Folder.class, id), mode));
+        for (var mode : List.of(LockModeType.OPTIMISTIC_FORCE_INCREMENT, LockModeType.PESSIMISTIC_FORCE_INCREMENT)) {
+            for (var increment : increments) {
+                writer.inTransaction(session -> increment.accept(session, mode));
+                Function<Session, Query<Integer>> query =
+                        session -> session.createQuery("select version " + row, Integer.class);
+                Object version = reader.fromTransaction(query.andThen(Query::uniqueResult));
+                assertCached(reader, session -> session.find(Folder.class, id).version, version);
+                assertCached(reader, query.andThen(it -> it.setCacheable(true).uniqueResult()), version);
+            }
+        }
+    }
+
+    @Test
+    void aSessionDoesNotCacheTheInsertsOfATransactionThatItShares() {
+        Item item = new Items.ReadWrite();
+        try (var session = writer.openSession()) {
+            session.beginTransaction();
+            session.persist(item);
+            session.flush();
+            try (var sharing = session.sessionWithOptions().connection().openSession()) {
+                assertThat(item.read(sharing)).isEqualTo("old");
+            }
+            session.getTransaction().rollback();
+        }
+        assertRead(item, "deleted");
     }
 
     @Test

@@ -3,7 +3,10 @@ package io.elastickv.mappings;
 import jakarta.persistence.ElementCollection;
 import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
+import jakarta.persistence.ManyToOne;
 import jakarta.persistence.MappedSuperclass;
+import jakarta.persistence.OneToMany;
+import jakarta.persistence.Version;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -91,6 +94,20 @@ final class Items {
         }
     }
 
+    @Entity(name = "Folder")
+    @Cache(usage = CacheConcurrencyStrategy.READ_WRITE)
+    static class Folder extends Item {
+        @Version
+        int version;
+
+        @ManyToOne
+        Folder parent;
+
+        @OneToMany(mappedBy = "parent")
+        @Cache(usage = CacheConcurrencyStrategy.READ_WRITE)
+        List<Folder> children = new ArrayList<>();
+    }
+
     enum Change {
         UPDATE,
         DELETE,
@@ -167,7 +184,7 @@ final class Items {
     }
 
     static void addTo(Configuration settings) {
-        List.of(ReadWrite.class, Nonstrict.class, Transactional.class, ReadOnly.class, Tagged.class)
+        List.of(ReadWrite.class, Nonstrict.class, Transactional.class, ReadOnly.class, Tagged.class, Folder.class)
                 .forEach(settings::addAnnotatedClass);
     }
 }

@@ -54,7 +54,7 @@ class OutageIT {
     @Test
     void changesFailOrInvalidateAndEvictionsAreRepeated() throws Exception {
         Item evicted = cached(new Items.ReadOnly());
-        Item cleared = cached(new Items.Tagged());
+        Item refreshed = cached(new Items.Tagged());
         Map<Item, Change> refused = new HashMap<>();
         for (Change change : Change.values()) {
             Items.MUTABLE.forEach(type -> refused.put(cached(type.get()), change));
@@ -66,12 +66,21 @@ class OutageIT {
             flushed.put(item, (item instanceof Items.Nonstrict ? Change.UPDATE : Change.BULK).begin(cutOff, item));
             assertThat(other.<Object>fromTransaction(item::read)).isEqualTo("old");
         }
-        factories.sql(evicted.update() + ";" + cleared.update());
+        factories.sql(evicted.update() + ";" + refreshed.update());
+        var refreshing = cutOff.openSession();
+        refreshing.beginTransaction();
+        Item outdated = refreshing.find(refreshed.getClass(), refreshed.id);
 
         cluster.isolate(0);
         List<Future<?>> steps = new ArrayList<>();
         steps.add(fails(() -> cutOff.getCache().evict(evicted.getClass(), evicted.id)));
-        steps.add(fails(() -> cutOff.getCache().evict(cleared.getClass())));
+        steps.add(threads.submit(() -> {
+            try (refreshing) {
+                refreshing.refresh(outdated);
+                assertThat(outdated.name).isEqualTo("new");
+                refreshing.getTransaction().commit();
+            }
+        }));
         refused.forEach((item, change) -> steps.add(fails(() -> change.commit(cutOff, item))));
         flushed.forEach((item, session) -> steps.add(threads.submit(() -> {
             try (session) {
@@ -86,11 +95,24 @@ class OutageIT {
 
         cluster.heal();
         for (SessionFactory factory : List.of(cutOff, other)) {
-            Stream.concat(Stream.of(evicted, cleared), flushed.keySet().stream())
+            Stream.concat(Stream.of(evicted, refreshed), flushed.keySet().stream())
                     .forEach(item -> assertCached(factory, item::read, "new"));
             refused.keySet()
                     .forEach(item -> assertThat(factory.<Object>fromTransaction(item::read))
                             .isEqualTo("old"));
+        }
+    }
+
+    @Test
+    void aFailedEvictionOfAllRegionsIsRepeatedForEachRegion() throws Exception {
+        List<Item> items =
+                Items.MUTABLE.stream().map(type -> cached(type.get())).toList();
+        items.forEach(item -> factories.sql(item.update()));
+        cluster.isolate(0);
+        fails(cutOff.getCache()::evictAllRegions).get();
+        cluster.heal();
+        for (SessionFactory factory : List.of(cutOff, other)) {
+            items.forEach(item -> assertCached(factory, item::read, "new"));
         }
     }
 

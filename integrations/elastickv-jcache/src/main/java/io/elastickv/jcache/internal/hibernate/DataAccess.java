@@ -85,7 +85,7 @@ abstract class DataAccess<A extends CachedDomainDataAccess> implements CachedDom
 
     @Override
     public void remove(SharedSessionContractImplementor session, Object key) {
-        SessionLocks.of(session).lock(entries.row(key));
+        SessionLocks.of(session).lockEntry(entries.row(key));
     }
 
     @Override
@@ -219,6 +219,22 @@ abstract class DataAccess<A extends CachedDomainDataAccess> implements CachedDom
         @Override
         public Object generateCacheKey(Object values, EntityPersister root, SharedSessionContractImplementor session) {
             return standard.generateCacheKey(values, root, session);
+        }
+
+        /** Implements the signature that the method has in Hibernate 5. */
+        public Object generateCacheKey(
+                Object[] values, EntityPersister root, SharedSessionContractImplementor session) {
+            try {
+                return NaturalIdDataAccess.class
+                        .getMethod(
+                                "generateCacheKey",
+                                Object[].class,
+                                EntityPersister.class,
+                                SharedSessionContractImplementor.class)
+                        .invoke(standard, values, root, session);
+            } catch (ReflectiveOperationException e) {
+                throw new CacheException("Cannot create the key of a natural ID.", e);
+            }
         }
 
         @Override

@@ -48,7 +48,7 @@ public final class HibernateBootstrap implements ServiceContributor, Integrator 
     @Override
     public void disintegrate(SessionFactoryImplementor sessions, SessionFactoryServiceRegistry services) {}
 
-    private static boolean exists(String className) {
+    static boolean exists(String className) {
         try {
             Class.forName(className, false, HibernateBootstrap.class.getClassLoader());
             return true;

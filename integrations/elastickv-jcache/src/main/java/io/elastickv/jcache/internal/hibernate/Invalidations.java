@@ -38,6 +38,7 @@ final class Invalidations {
     private record Release(Guarded data, long writer) {}
 
     private final ElastickvNode node;
+    private final Set<Guarded> regions = ConcurrentHashMap.newKeySet();
     private final Set<Release> pending = ConcurrentHashMap.newKeySet();
 
     /** The thread that ends the current outage, or null if there is no outage. Changed under this object's lock. */
@@ -47,6 +48,10 @@ final class Invalidations {
 
     Invalidations(ElastickvNode node) {
         this.node = node;
+    }
+
+    void addRegion(Guarded region) {
+        regions.add(region);
     }
 
     /**
@@ -118,10 +123,21 @@ final class Invalidations {
         try {
             removal.run();
         } catch (CacheException e) {
-            defer(data, Guard.THIS_JVM, e);
+            // If Hibernate is clearing several regions, the exception keeps it from reaching the others.
+            synchronized (this) {
+                (regions.contains(data) ? regions : Set.of(data)).forEach(each -> defer(each, Guard.THIS_JVM, e));
+            }
             throw e;
         }
         release(Map.of(data, Guard.THIS_JVM));
+    }
+
+    /** Returns whether there is an outage. If so, the data is removed when the cluster is back. */
+    synchronized boolean evictAfterOutage(Guarded data) {
+        if (recovery != null) {
+            enqueue(data, Guard.THIS_JVM);
+        }
+        return recovery != null;
     }
 
     /** Stops the background thread after a last attempt. */
@@ -141,9 +157,13 @@ final class Invalidations {
         return recovery == null ? node.store() : node.store().withTimeout(OUTAGE_TIMEOUT);
     }
 
-    private synchronized void defer(Guarded data, long writer, Exception failure) {
+    private void enqueue(Guarded data, long writer) {
         pending.add(
                 pending.size() < MAX_PENDING ? new Release(data, writer) : new Release(data.whole(), Guard.THIS_JVM));
+    }
+
+    private synchronized void defer(Guarded data, long writer, Exception failure) {
+        enqueue(data, writer);
         if (recovery == null) {
             LOG.warn(
                     "Hibernate reads the database instead of its cache until the cluster responds: {}",

@@ -65,6 +65,7 @@ final class RegionEntries implements Guarded {
         guards = Guard.mapOf(storage.node());
         regionGuard = storage.map().name();
         storage.alwaysGiveWay();
+        invalidations.addRegion(this);
     }
 
     Guarded row(Object key) {

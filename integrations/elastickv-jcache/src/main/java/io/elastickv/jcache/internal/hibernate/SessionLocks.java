@@ -4,6 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import javax.cache.CacheException;
+import org.hibernate.Session;
 import org.hibernate.SessionEventListener;
 import org.hibernate.cache.spi.CacheTransactionSynchronization;
 import org.hibernate.cache.spi.RegionFactory;
@@ -17,12 +19,16 @@ import org.hibernate.resource.transaction.spi.TransactionObserver;
  * <p>The locks of a transaction end with the transaction, whatever Hibernate unlocks. Hibernate unlocks too early in
  * the bulk updates of stateless sessions, and never unlocks the collections that a failed flush has not reached.
  */
-final class SessionLocks implements CacheTransactionSynchronization, TransactionObserver {
+final class SessionLocks implements CacheTransactionSynchronization {
     /** The lock of a writer that has died expires after this time. */
     static final long LOCK_MILLIS = 60_000;
 
     /** A transaction that changes more entries of a region locks the whole region, so that a renewal stays short. */
     private static final int MAX_LOCKS_PER_REGION = 1_000;
+
+    /** False before Hibernate 6.2. The locks of a stateless session then last until they expire. */
+    private static final boolean HAS_OBSERVERS =
+            HibernateBootstrap.exists("org.hibernate.resource.transaction.spi.TransactionObserver");
 
     private record Held(long writer, long untilMillis) {}
 
@@ -41,6 +47,8 @@ final class SessionLocks implements CacheTransactionSynchronization, Transaction
 
     private volatile Thread thread = Thread.currentThread();
     private boolean observesClose;
+    private boolean seesTransactionStarts;
+    private boolean refreshing;
     private long startTicks;
 
     /** The session is still being constructed, and must not be used yet. */
@@ -69,7 +77,8 @@ final class SessionLocks implements CacheTransactionSynchronization, Transaction
     }
 
     boolean mayCache(Guarded data) {
-        return !cachesNothing && !holds(data);
+        // A session that shares the transaction of another session knows neither its start nor its inserts.
+        return !cachesNothing && !holds(data) && (seesTransactionStarts || !session.isTransactionInProgress());
     }
 
     /** Notes that the transaction has uncommitted rows that no lock covers. */
@@ -87,6 +96,34 @@ final class SessionLocks implements CacheTransactionSynchronization, Transaction
         acquireOrRenew(coversWhole ? whole : data);
     }
 
+    /** Runs a refresh, for which Hibernate locks entries although their rows do not change. */
+    void refresh(Runnable refresh) {
+        boolean outer = refreshing;
+        refreshing = true;
+        try {
+            refresh.run();
+        } finally {
+            refreshing = outer;
+        }
+    }
+
+    /** Like {@link #lock}, but a refresh continues without the lock during an outage. */
+    void lockEntry(Guarded entry) {
+        if (!refreshing) {
+            lock(entry);
+        } else if (invalidations.evictAfterOutage(entry)) {
+            cacheNothingInThisTransaction();
+        } else if (!holds(entry)) {
+            try {
+                lock(entry);
+            } catch (CacheException removalIsRepeated) {
+                locks.remove(entry);
+                locks.remove(entry.whole());
+                cacheNothingInThisTransaction();
+            }
+        }
+    }
+
     /** Releases a lock that was taken outside a transaction. */
     void unlock(Guarded data) {
         Held held = inTransaction ? null : locks.remove(data);
@@ -97,16 +134,13 @@ final class SessionLocks implements CacheTransactionSynchronization, Transaction
     }
 
     /** Makes every lock last long enough for the commit. A failure rolls the transaction back. */
-    @Override
-    public void beforeCompletion() {
+    private void renewAll() {
         for (Guarded data : locks.keySet()) {
             acquireOrRenew(locks.containsKey(data.whole()) ? data.whole() : data);
         }
     }
 
-    @Override
-    public void afterCompletion(boolean successful, boolean delayed) {
-        session.getTransactionCoordinator().removeObserver(this);
+    private void endTransaction() {
         inTransaction = false;
         cachesNothing = false;
         releaseAll();
@@ -135,11 +169,12 @@ final class SessionLocks implements CacheTransactionSynchronization, Transaction
     }
 
     private void observeEnd() {
-        if (!inTransaction && session.isTransactionInProgress()) {
+        if (!inTransaction && session.isTransactionInProgress() && (HAS_OBSERVERS || session instanceof Session)) {
             inTransaction = true;
-            // Stateless sessions do not call transactionCompleting and transactionCompleted.
-            session.getTransactionCoordinator().addObserver(this);
-        } else if (!inTransaction && !observesClose) {
+            if (HAS_OBSERVERS) {
+                new Observer().register();
+            }
+        } else if (!inTransaction && !observesClose && HAS_OBSERVERS) {
             observesClose = true;
             session.getEventListenerManager().addListener(new SessionEventListener() {
                 @Override
@@ -165,15 +200,42 @@ final class SessionLocks implements CacheTransactionSynchronization, Transaction
     @Override
     public void transactionJoined() {
         thread = Thread.currentThread();
+        seesTransactionStarts = true;
         startTicks = clock.nextTimestamp();
     }
 
     @Override
-    public void transactionCompleting() {}
+    public void transactionCompleting() {
+        if (!HAS_OBSERVERS) {
+            renewAll();
+        }
+    }
 
     @Override
-    public void transactionCompleted(boolean successful) {}
+    public void transactionCompleted(boolean successful) {
+        if (!HAS_OBSERVERS) {
+            endTransaction();
+        }
+    }
 
-    @Override
-    public void afterBegin() {}
+    /** Observes one transaction, because stateless sessions do not call the two methods above. */
+    private final class Observer implements TransactionObserver {
+        void register() {
+            session.getTransactionCoordinator().addObserver(this);
+        }
+
+        @Override
+        public void afterBegin() {}
+
+        @Override
+        public void beforeCompletion() {
+            renewAll();
+        }
+
+        @Override
+        public void afterCompletion(boolean successful, boolean delayed) {
+            session.getTransactionCoordinator().removeObserver(this);
+            endTransaction();
+        }
+    }
 }

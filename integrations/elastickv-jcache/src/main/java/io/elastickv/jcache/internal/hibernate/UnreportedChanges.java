@@ -7,7 +7,10 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.hibernate.Hibernate;
+import org.hibernate.LockMode;
 import org.hibernate.StatelessSession;
+import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.engine.spi.SharedSessionContractImplementor;
 import org.hibernate.event.service.spi.EventListenerRegistry;
@@ -15,6 +18,8 @@ import org.hibernate.event.spi.AbstractEvent;
 import org.hibernate.event.spi.AbstractPreDatabaseOperationEvent;
 import org.hibernate.event.spi.EventType;
 import org.hibernate.event.spi.PreDeleteEvent;
+import org.hibernate.event.spi.PreUpsertEvent;
+import org.hibernate.event.spi.PreUpsertEventListener;
 import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.type.CollectionType;
@@ -28,9 +33,10 @@ import org.slf4j.LoggerFactory;
  * Locks the cached data that Hibernate changes without locking. Thread-safe.
  *
  * <ul>
- *   <li>A stateless session ignores queries and natural IDs, and in Hibernate 6 the whole cache.
+ *   <li>A stateless session ignores queries, natural IDs and inverse collections, and in Hibernate 6 the whole cache.
  *   <li>A bulk update ignores the collections that the changed entities own.
  *   <li>A delete evicts its natural ID only after the commit, when the instance may have died.
+ *   <li>A forced version increment ignores queries, and in Hibernate 6 sometimes the row too.
  * </ul>
  */
 final class UnreportedChanges {
@@ -61,8 +67,21 @@ final class UnreportedChanges {
             EventListenerRegistry events = sessions.getEventEngine().getListenerRegistry();
             events.getEventListenerGroup(EventType.PRE_INSERT).appendListener(event -> before(event, true));
             events.getEventListenerGroup(EventType.PRE_UPDATE).appendListener(event -> before(event, false));
-            events.getEventListenerGroup(EventType.PRE_UPSERT).appendListener(event -> before(event, false));
+            // With a lambda, the JVM could not verify this class before Hibernate 6.6, which introduced the event.
+            events.getEventListenerGroup(EventType.PRE_UPSERT).appendListener(new PreUpsertEventListener() {
+                @Override
+                public boolean onPreUpsert(PreUpsertEvent event) {
+                    return before(event, false);
+                }
+            });
             events.getEventListenerGroup(EventType.PRE_DELETE).appendListener(event -> before(event, false));
+            events.getEventListenerGroup(EventType.POST_LOAD)
+                    .appendListener(event -> lockForcedVersion(event.getSession(), event.getEntity()));
+            events.getEventListenerGroup(EventType.LOCK)
+                    .appendListener(event -> lockForcedVersion(event.getSession(), event.getObject()));
+            events.getEventListenerGroup(EventType.LOAD)
+                    .appendListener((event, type) -> lockForcedVersion(event.getSession(), event.getResult()));
+            Refreshes.wrap(events.getEventListenerGroup(EventType.REFRESH));
             supported = true;
         } catch (LinkageError e) {
             LOG.warn(
@@ -100,6 +119,7 @@ final class UnreportedChanges {
                         .toList();
         for (SharedSessionContractImplementor session : candidates) {
             lockTables(entity, SessionLocks.of(session)::lock);
+            lockContainingCollections(entity, SessionLocks.of(session)::lock);
             if (inserts) {
                 SessionLocks.of(session).cacheNothingInThisTransaction();
             } else {
@@ -112,8 +132,40 @@ final class UnreportedChanges {
                     .lock(data, Guard.THIS_JVM, System.currentTimeMillis() + SessionLocks.LOCK_MILLIS);
             lockTables(entity, lock);
             lockRegions(entity, lock);
+            lockContainingCollections(entity, lock);
         }
         return false;
+    }
+
+    private static void lockForcedVersion(SharedSessionContractImplementor session, @Nullable Object loaded) {
+        if (loaded == null || !Hibernate.isInitialized(loaded)) {
+            return;
+        }
+        EntityEntry row = session.getPersistenceContextInternal().getEntry(Hibernate.unproxy(loaded));
+        LockMode mode = row == null ? LockMode.NONE : row.getLockMode();
+        if (row != null
+                && (mode == LockMode.OPTIMISTIC_FORCE_INCREMENT || mode == LockMode.PESSIMISTIC_FORCE_INCREMENT)) {
+            EntityPersister entity = row.getPersister();
+            SessionLocks locks = SessionLocks.of(session);
+            lockTables(entity, locks::lock);
+            if (entity.getCacheAccessStrategy() instanceof DataAccess.OfEntity access) {
+                locks.lock(access.entries.row(access.generateCacheKey(
+                        row.getId(), entity, session.getFactory(), session.getTenantIdentifier())));
+            }
+        }
+    }
+
+    /** Locks whole regions, because a stateless session does not know which collection a row leaves. */
+    private static void lockContainingCollections(EntityPersister entity, Consumer<Guarded> lock) {
+        var model = entity.getFactory().getMappingMetamodel();
+        Set<String> roles = model.getCollectionRolesByEntityParticipant(entity.getEntityName());
+        if (roles != null && entity.getFactory().getSessionFactoryOptions().isAutoEvictCollectionCache()) {
+            for (String role : roles) {
+                if (model.getCollectionDescriptor(role).getCacheAccessStrategy() instanceof DataAccess<?> access) {
+                    lock.accept(access.entries);
+                }
+            }
+        }
     }
 
     private static void lockRow(SharedSessionContractImplementor session, EntityPersister entity, Object id) {
