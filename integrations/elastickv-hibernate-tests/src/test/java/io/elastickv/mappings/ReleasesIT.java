@@ -134,6 +134,24 @@ class ReleasesIT {
     }
 
     @Test
+    void aChangedLoadStatementIsAnotherMapping(@TempDir Path directory) throws Exception {
+        String source = SOURCE.replace("@Entity", """
+                @Entity @org.hibernate.annotations.SQLSelect(sql =
+                "select id, city, fax, lower(name) name, rating, size, door, street from Customer where id = ?")
+                """);
+        try (var factories = new Factories()) {
+            Release first = start(factories, directory.resolve("1"), source);
+            Release second = start(factories, directory.resolve("2"), source.replace("lower(", "upper("));
+            Object customer = first.customer.getConstructor().newInstance();
+            first.factory.inTransaction(session -> session.persist(customer));
+            assertCached(first.factory, first::read, "[Oslo, name, 1, SMALL, street, street]");
+            assertThat(second.factory.<Object>fromTransaction(second::read))
+                    .asString()
+                    .contains("NAME");
+        }
+    }
+
+    @Test
     void keysDependOnNeitherHashCodesNorSharedInstances() throws Exception {
         var day = LocalDate.of(2026, 1, 2);
         assertThat(keys(1, DayOfWeek.MONDAY, day, day))

@@ -18,6 +18,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.hibernate.Version;
 import org.hibernate.boot.Metadata;
+import org.hibernate.mapping.Any;
 import org.hibernate.mapping.Collection;
 import org.hibernate.mapping.Column;
 import org.hibernate.mapping.Component;
@@ -113,7 +114,7 @@ final class MappingDigests {
             add(
                     entity.getEntityName(),
                     entity.getDiscriminatorValue(),
-                    entity.getLoaderName(),
+                    sqlOf(entity.getLoaderName()),
                     entity.getRootClass().isLazyPropertiesCacheable(),
                     entity.isVersioned() ? entity.getVersion().getName() : null);
             addIfSupported(() -> entity.getQueryCacheLayout());
@@ -127,7 +128,7 @@ final class MappingDigests {
                     collection.getRole(),
                     collection.getClass().getName(),
                     collection.getTypeName(),
-                    collection.getLoaderName(),
+                    sqlOf(collection.getLoaderName()),
                     collection.getWhere(),
                     collection.getManyToManyWhere(),
                     collection.getOrderBy(),
@@ -172,6 +173,8 @@ final class MappingDigests {
             if (value instanceof Component embeddable) {
                 add(embeddable.getComponentClassName(), embeddable.getTypeName(), embeddable.getPropertySpan());
                 embeddable.getProperties().forEach(this::property);
+            } else if (value instanceof Any any) {
+                texts(any.getMetaValues());
             } else if (type instanceof EntityType association) {
                 add(association.getAssociatedEntityName(), association.getRHSUniqueKeyPropertyName());
                 rows(metadata.getEntityBinding(association.getAssociatedEntityName()));
@@ -182,11 +185,30 @@ final class MappingDigests {
                                 ? custom.getUserType().getClass().getName()
                                 : null);
                 javaType(basic.getJavaTypeDescriptor().getJavaType());
+                if (basic instanceof CustomType && value instanceof SimpleValue simple) {
+                    texts(simple.getTypeParameters());
+                }
                 if (value instanceof SimpleValue simple && simple.getJpaAttributeConverterDescriptor() != null) {
                     add(simple.getJpaAttributeConverterDescriptor()
                             .getAttributeConverterClass()
                             .getName());
                 }
+            }
+        }
+
+        private @Nullable String sqlOf(@Nullable String loader) {
+            var query = loader == null ? null : metadata.getNamedNativeQueryMapping(loader);
+            return query == null ? loader : query.getSqlQueryString();
+        }
+
+        /** Adds the entries whose values are strings. The text of other objects can differ between JVMs. */
+        private void texts(@Nullable Map<?, ?> entries) {
+            if (entries != null) {
+                add(entries.entrySet().stream()
+                        .filter(entry -> entry.getValue() instanceof String)
+                        .map(Object::toString)
+                        .sorted()
+                        .toList());
             }
         }
 
