@@ -142,9 +142,9 @@ final class NodeCache<K, V> implements Cache<K, V> {
     public void put(K key, V value) {
         check(value);
         if (HibernateKeys.isKey(requireNonNull(key, "key"))) {
-            throw new CacheException(
-                    "Hibernate uses the cache " + name
-                            + " without Elastickv's regions, and would read outdated rows. Use the region factory jcache, and merge the files in META-INF/services if you build a fat jar.");
+            throw new CacheException("Hibernate uses the cache " + name
+                    + " without Elastickv's regions, and would read outdated rows. Use the region"
+                    + " factory jcache, and merge the files in META-INF/services if you build a fat jar.");
         }
         single.run(key, value, Mode.BLIND, draft -> draft.setIf(true, value));
     }

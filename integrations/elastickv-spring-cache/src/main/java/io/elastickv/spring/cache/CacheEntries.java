@@ -85,9 +85,9 @@ final class CacheEntries implements BackgroundWrites.Target {
         this.counters = counters;
         this.idleExpiry =
                 settings.timeToIdle().map(time -> new IdleExpiry(node)).orElse(null);
-        this.stateRefused = new RareWarning(
-                "A full node has refused a background put to the cache " + name + ". The"
-                        + " entry is state, and keeps its previous value. Add memory to the cluster, or make the cache evictable.");
+        this.stateRefused = new RareWarning("A full node has refused a background put to the cache " + name + ". The"
+                + " entry is state, and keeps its previous value. Add memory to the cluster, or make"
+                + " the cache evictable.");
         this.unreadable = new RareWarning("An entry of the cache " + name + " cannot be read and is treated as a miss."
                 + " The class or the codec of the value may have changed. The next put or load replaces the entry.");
     }

@@ -115,7 +115,8 @@ public final class ExpiryChecks {
                 check = earlier.check;
             } else if (bytes >= maxBytes) {
                 throw new OverloadedException(
-                        "Too many entries are waiting for an extension of their time to idle. Retry later, and read fewer keys at a time.",
+                        "Too many entries are waiting for an extension of their time to idle. Retry later, and"
+                                + " read fewer keys at a time.",
                         Duration.ofSeconds(1));
             } else {
                 check = new Check(subject, submitted++, expiresMillis, giveUpMillis, new CompletableFuture<>());

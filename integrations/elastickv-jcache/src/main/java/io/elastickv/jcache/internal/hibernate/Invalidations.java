@@ -184,7 +184,8 @@ final class Invalidations {
                 pending.add(next);
                 if (closed) {
                     LOG.warn(
-                            "Hibernate stops while its cache is unavailable. If an eviction has failed, repeat the eviction when the cluster is back: {}",
+                            "Hibernate stops while its cache is unavailable. If an eviction has failed, repeat"
+                                    + " the eviction when the cluster is back: {}",
                             e.getMessage());
                     return;
                 }

@@ -87,7 +87,8 @@ final class MappingDigests {
             byRole = Map.copyOf(digests);
         } catch (LinkageError | RuntimeException e) {
             LOG.warn(
-                    "Cannot read the mapping of Hibernate {}, so this instance uses only the cache entries that it has written itself.",
+                    "Cannot read the mapping of Hibernate {}, so this instance uses only the cache entries that"
+                            + " it has written itself.",
                     Version.getVersionString(),
                     e);
         }

@@ -85,7 +85,8 @@ final class UnreportedChanges {
             supported = true;
         } catch (LinkageError e) {
             LOG.warn(
-                    "With this version of Hibernate, stateless sessions do not invalidate the cache. Use Hibernate 6.6 or 7: {}",
+                    "With this version of Hibernate, stateless sessions do not invalidate the cache. Use"
+                            + " Hibernate 6.6 or 7: {}",
                     e.toString());
         }
     }
