@@ -167,10 +167,15 @@ public final class ProcessMember {
         } catch (IOException e) {
             // The process was killed.
         }
-        IllegalStateException end = new IllegalStateException("process " + name + " has ended:\n" + output());
+        IllegalStateException end = ended();
         serving.completeExceptionally(end);
         loadStopped.completeExceptionally(end);
         questions.values().forEach(question -> question.completeExceptionally(end));
+    }
+
+    private IllegalStateException ended() {
+        String code = process.isAlive() ? "" : " with exit code " + process.exitValue();
+        return new IllegalStateException("process " + name + " has ended" + code + ":\n" + output());
     }
 
     private void answered(String[] words) {
@@ -192,7 +197,7 @@ public final class ProcessMember {
         if (process.isAlive()) {
             say("ask " + number + " " + command);
         } else {
-            question.completeExceptionally(new IllegalStateException("process " + name + " has ended"));
+            question.completeExceptionally(ended());
         }
         return question.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
@@ -305,7 +310,7 @@ public final class ProcessMember {
         CompletableFuture<Void> stopped = new CompletableFuture<>();
         loadStopped = stopped;
         if (!process.isAlive()) {
-            stopped.completeExceptionally(new IllegalStateException("process " + name + " has ended"));
+            stopped.completeExceptionally(ended());
         } else {
             say("stop");
         }
