@@ -216,10 +216,19 @@ public final class DisposableCluster implements AutoCloseable {
         isolate(node);
         blind(node);
         Thread closer = closeInBackground(node);
-        // The interrupt ends the wait for a hand-over that cannot succeed.
-        await().atMost(PATIENCE).until(() -> closer.getState() == Thread.State.TIMED_WAITING || !closer.isAlive());
-        closer.interrupt();
+        // An interrupt of the node's own closing thread ends the wait for a hand-over that cannot succeed.
+        await().atMost(PATIENCE)
+                .until(() -> !closer.isAlive() || interruptWaiting("elastickv-" + node.name() + "-close"));
         join(closer);
+    }
+
+    private static boolean interruptWaiting(String threadName) {
+        List<Thread> waiting = Thread.getAllStackTraces().keySet().stream()
+                .filter(thread ->
+                        thread.getName().equals(threadName) && thread.getState() == Thread.State.TIMED_WAITING)
+                .toList();
+        waiting.forEach(Thread::interrupt);
+        return !waiting.isEmpty();
     }
 
     private Thread closeInBackground(ElastickvNode node) {
