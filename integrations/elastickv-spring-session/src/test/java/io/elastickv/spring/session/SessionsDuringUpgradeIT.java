@@ -36,7 +36,7 @@ class SessionsDuringUpgradeIT {
             assertThat(sessions.findById(second.getId()).getLastAccessedTime()).isEqualTo(accessed);
             assertThat(sessions.findByPrincipalName("ann")).containsOnlyKeys(first.getId(), second.getId());
             sessions.deleteById(first.getId());
-            assertThat(sessions.findByPrincipalName("ann")).containsOnlyKeys(second.getId());
+            assertThat(sessions.findByPrincipalName("ann")).isEmpty();
             sessions.stop();
         }
     }
