@@ -153,35 +153,36 @@ class CacheEvictionIT {
     @Test
     void aCacheOfRelease040ContinuesToGiveWayUnlessItReceivesOnlyState() {
         var version = new AtomicInteger(ClusterVersion.FIFTH);
-        try (var upgraded = LocalCluster.builder()
+        // Nodes in one JVM share the heap, so the upgraded cluster replaces the shared one.
+        cluster.close();
+        cluster = LocalCluster.builder()
                 .nodes(1)
-                .shards(1)
+                .shards(2)
                 .requestTimeout(PATIENCE)
                 .customize((i, builder) -> builder.memoryLimit(64L << 20).maxClusterVersion(version.get()))
-                .startAndAwaitReady()) {
-            node = upgraded.node(0);
-            storeUnmarked("pages", 20);
-            storeUnmarked("tokens", 30);
-            storeUnmarked("opened late", 20);
-            open("pages", "").put("new", SMALL);
-            open("tokens", "").putIfAbsent("new", SMALL);
-            awaitStoredRules(3);
-            version.set(ClusterVersion.CURRENT);
-            upgraded.stop(0);
-            upgraded.restart(0);
-            node = upgraded.node(0);
-            node.awaitReady(PATIENCE);
-            NodeInternals.of(node)
-                    .whenActive(ClusterFeature.MARKED_CACHE_ENTRIES)
-                    .join();
-            open("opened late", "").put("new", SMALL);
-            open("tokens", "").putIfAbsent("new", SMALL);
-            fillTo(0.85);
+                .startAndAwaitReady();
+        node = cluster.node(0);
+        storeUnmarked("pages", 20);
+        storeUnmarked("tokens", 30);
+        storeUnmarked("opened late", 20);
+        open("pages", "").put("new", SMALL);
+        open("tokens", "").putIfAbsent("new", SMALL);
+        awaitStoredRules(3);
+        version.set(ClusterVersion.CURRENT);
+        cluster.stop(0);
+        cluster.restart(0);
+        node = cluster.node(0);
+        node.awaitReady(PATIENCE);
+        NodeInternals.of(node).whenActive(ClusterFeature.MARKED_CACHE_ENTRIES).join();
+        open("opened late", "").put("new", SMALL);
+        open("tokens", "").putIfAbsent("new", SMALL);
 
-            await().atMost(PATIENCE).until(() -> stored("pages").size() < 12);
-            await().atMost(PATIENCE).until(() -> stored("opened late").size() < 12);
-            assertThat(stored("tokens").size()).isEqualTo(31);
-        }
+        // Eviction ends below 70 %, so other data has to take the released room.
+        await().atMost(PATIENCE).until(() -> {
+            fillTo(0.85);
+            return stored("pages").size() < 12 && stored("opened late").size() < 12;
+        });
+        assertThat(stored("tokens").size()).isEqualTo(31);
     }
 
     private static void set(Cache<String, Bytes> cache, String key) {
