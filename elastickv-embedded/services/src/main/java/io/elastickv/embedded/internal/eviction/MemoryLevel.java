@@ -58,7 +58,7 @@ record MemoryLevel(MemoryInfo info, long reusableBytes) {
         return (long) (SMALL * capacityBytes());
     }
 
-    /** Returns by how much the caches exceed what a node that is short of memory leaves them. May be negative. */
+    /** Returns the bytes by which the caches exceed their allowance when memory is short. May be negative. */
     long excessBytes(long largestCacheBytes, long allCacheBytes) {
         return info.storedBytes() >= SHRINK_SMALL_AT * capacityBytes()
                 ? allCacheBytes - negligibleBytes()
