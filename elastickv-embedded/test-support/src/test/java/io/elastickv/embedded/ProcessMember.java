@@ -187,10 +187,6 @@ public final class ProcessMember {
 
     /** Sends a {@link ProcessCrashes} command and returns the reply. The future fails if the process exits. */
     public CompletableFuture<String> ask(String command) {
-        return ask(command, Duration.ofSeconds(30));
-    }
-
-    CompletableFuture<String> ask(String command, Duration timeout) {
         int number = nextQuestion.incrementAndGet();
         CompletableFuture<String> question = new CompletableFuture<>();
         questions.put(number, question);
@@ -199,7 +195,7 @@ public final class ProcessMember {
         } else {
             question.completeExceptionally(ended());
         }
-        return question.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        return question.orTimeout(30, TimeUnit.SECONDS);
     }
 
     public String name() {

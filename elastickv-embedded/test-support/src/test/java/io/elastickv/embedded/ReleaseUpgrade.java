@@ -172,7 +172,7 @@ public final class ReleaseUpgrade implements AutoCloseable {
 
     private void awaitProgressEverywhere(ServicesLoad services) {
         List<CompletableFuture<String>> answers = IntStream.range(0, cluster.size())
-                .mapToObj(i -> cluster.member(i).ask("services progress", PATIENCE))
+                .mapToObj(i -> cluster.member(i).ask("services progress"))
                 .toList();
         services.awaitProgress();
         assertThat(answers).map(CompletableFuture::join).containsOnly("progressed");
@@ -202,7 +202,7 @@ public final class ReleaseUpgrade implements AutoCloseable {
 
     /** Stops the load of a member. The result is the number of iterations that the load has completed. */
     private static CompletableFuture<Long> stopServices(ProcessMember member) {
-        return member.ask("services stop", PATIENCE).thenApply(answer -> {
+        return member.ask("services stop").thenApply(answer -> {
             assertThat(answer).containsOnlyDigits();
             return Long.parseLong(answer);
         });

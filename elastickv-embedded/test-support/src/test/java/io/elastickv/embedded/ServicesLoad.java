@@ -290,8 +290,7 @@ final class ServicesLoad implements AutoCloseable {
     /** Waits until several more iterations have completed and been watched, and fails if any operation has failed. */
     void awaitProgress() {
         long target = completed.get() + 3;
-        // The wait outlasts the timeout of a call, so that a stuck call is reported with its own error.
-        await().atMost(TIMEOUT.multipliedBy(3)).until(() -> watched.get() >= target || !failures.isEmpty());
+        await().atMost(TIMEOUT).until(() -> watched.get() >= target || !failures.isEmpty());
         assertThat(failures).isEmpty();
     }
 
