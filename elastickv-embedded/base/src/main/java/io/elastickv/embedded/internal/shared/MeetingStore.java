@@ -35,9 +35,23 @@ public interface MeetingStore {
 
     void writeStream(String name, InputStream data, long length) throws IOException;
 
+    /**
+     * Opens a stream. If the store has answered that the stream or a part of it does not exist, this method or the
+     * result throws {@link java.nio.file.NoSuchFileException}.
+     */
     InputStream readStream(String name) throws IOException;
 
     List<String> streams() throws IOException;
 
+    /** Returns the {@link #streams}, except for those that the store knows to lack a part without reading them. */
+    default List<String> wholeStreams() throws IOException {
+        return streams();
+    }
+
     void deleteStream(String name) throws IOException;
+
+    /** Returns whether each request costs money, so that the node should send few and large requests. */
+    default boolean billsRequests() {
+        return false;
+    }
 }
